@@ -1,11 +1,11 @@
 package io.weir.dataplane;
 
 import io.weir.dataplane.attach.Attachments;
-import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.StackedDevices;
 import io.weir.dataplane.host.Sysctls;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.model.Endpoint;
@@ -36,17 +36,12 @@ final class HostSetup {
     private boolean hasNatListener;
     private boolean hasOtherListener;
 
-    HostSetup(
-            Settings settings,
-            Attachments attachments,
-            SettingsTable settingsTable,
-            HostTables tables,
-            HostRecord record) {
+    HostSetup(Settings settings, LoadedPrograms loaded, SettingsTable settingsTable, HostTables tables) {
         this.settings = settings;
-        this.attachments = attachments;
+        this.attachments = loaded.attachments();
         this.settingsTable = settingsTable;
         this.tables = tables;
-        this.sysctls = new Sysctls(record);
+        this.sysctls = new Sysctls(loaded.record());
         this.stacked = new StackedDevices(sysctls);
     }
 
@@ -58,10 +53,7 @@ final class HostSetup {
         refresh();
     }
 
-    /**
-     * Detaches the data path from an interface. First stops XDP redirects to that interface, because many drivers
-     * accept redirects only while an XDP program is attached.
-     */
+    /** Stops XDP redirects first, because many drivers accept them only while an XDP program is attached. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -83,11 +75,8 @@ final class HostSetup {
     }
 
     /**
-     * Records whether a listener uses plain NAT. Returns true for the first listener that does. The caller must then
-     * run {@link #prepareAll}, which enables IP forwarding.
-     *
-     * <p>Forwarding can be off even if this is the very first listener of this process. An earlier process without NAT
-     * listeners may have attached the interfaces without enabling forwarding.
+     * Returns true for the first listener with plain NAT. The caller must then run {@link #prepareAll}, because this or
+     * an earlier process may have attached the interfaces without enabling IP forwarding.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;
@@ -98,10 +87,7 @@ final class HostSetup {
         return isNat && !hadNatListener;
     }
 
-    /**
-     * Records whether a target has an IPv6 address or an IPv4 loopback address. Each kind needs extra kernel settings.
-     * Returns true for the first target of each kind, to tell the caller to run {@link #prepareAll}.
-     */
+    /** Returns true for the first IPv6 and the first IPv4 loopback target, which both need {@link #prepareAll}. */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -121,9 +107,8 @@ final class HostSetup {
     }
 
     /**
-     * Whether the kernel must forward IP packets. Only plain NAT needs this; full NAT and direct server return do not.
-     * The result is true while no listener is known yet. It is also true once a plain NAT listener has been added, even
-     * if that listener is removed later.
+     * Whether the kernel must forward IP packets, which only plain NAT needs. True while no listener is known yet, and
+     * from the first plain NAT listener on, even if that listener is removed later.
      */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
@@ -151,9 +136,8 @@ final class HostSetup {
     }
 
     /**
-     * Sets route_localnet, which lets the data path forward clients' packets to targets in 127.0.0.0/8. The setting
-     * would also let other hosts send directly to loopback addresses. The data path blocks such packets, so attach it
-     * before calling this method.
+     * Sets route_localnet for targets in 127.0.0.0/8. Attach the data path first, because only the data path then keeps
+     * other hosts from sending directly to loopback addresses.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.LostFrames;
 import io.weir.dataplane.attach.PacketDelayLoop;
 import io.weir.dataplane.attach.TcHook;
+import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.FlowEvents;
 import io.weir.dataplane.flows.FlowTable;
@@ -26,7 +27,6 @@ import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.upgrade.LoadedPrograms;
-import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
@@ -77,7 +77,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final ShadowTargets shadowTargets;
     private final SourceNat sourceNat;
 
-    private KernelDataplane(Settings settings, LoadedPrograms loaded, HostRecord record) {
+    private KernelDataplane(Settings settings, LoadedPrograms loaded) {
+        HostRecord record = loaded.record();
         this.loaded = loaded;
         this.objects = loaded.objects();
         BpfMap flows = objects.map(MapShape.FLOWS);
@@ -95,12 +96,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             ShadowTable.forgetAll(objects, commands, loaded.jiffies());
         }
         this.hostTables = new HostTables(objects::map);
-        this.host = new HostSetup(settings, loaded.attachments(), tables.settings(), hostTables, record);
-        this.lost = LostFrames.watch(objects::map);
+        this.host = new HostSetup(settings, loaded, tables.settings(), hostTables);
+        this.lost = new LostFrames(objects::map);
         this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, objects);
         fragmentLoop.open();
         this.sniRouting = new SniRouting(objects, new PinDirectory(settings.pinPath()), record);
-        this.shadowTargets = new ShadowTargets(objects::map, tables.targets(), System::nanoTime);
+        this.shadowTargets = new ShadowTargets(objects::map, tables.targets());
         this.sourceNat = new SourceNat(objects, tables, Sizes.of(settings), record);
         if (!settings.control().cluster().enabled()) {
             shareSourcePorts(0, 1);
@@ -126,18 +127,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
      */
     public static KernelDataplane open(Settings settings, ObjectFiles files, Set<String> listening) {
-        return open(
-                settings,
-                new LoadedPrograms.How(files, TcHook.Kind.ofKernel(), Set.copyOf(listening), Takeover.Steps.UNWATCHED));
+        return open(settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), listening, _ -> {}));
     }
 
-    static KernelDataplane open(Settings settings, LoadedPrograms.How how) {
+    static KernelDataplane open(Settings settings, LoadedPrograms.Options options) {
         return KernelErrors.translate(() -> {
-            HostRecord record = new HostRecord(settings.pinPath());
-            LoadedPrograms loaded = LoadedPrograms.load(settings, record, how);
+            LoadedPrograms loaded = LoadedPrograms.load(settings, options);
             try {
                 LOG.info("{}", loaded.summary());
-                return new KernelDataplane(settings, loaded, record);
+                return new KernelDataplane(settings, loaded);
             } catch (RuntimeException failed) {
                 loaded.close();
                 throw failed;
@@ -351,23 +349,14 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }
 
-    /**
-     * Opens the table of flows replicated from peers, including flows that an earlier process stored. The table must be
-     * closed before this object.
-     *
-     * @param proxyNames supplies a map from proxy number to name; must supply a new map object after each change
-     */
+    /** Opens the table of peers' flows, usable until this object is closed. See {@link ProxyNames} for the supplier. */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
-        ProxyNames names = new ProxyNames(proxyNames);
-        return KernelErrors.translate(() -> new ShadowTable(
-                objects, commands, loaded.jiffies(), names, tables.sources(), sourceNat::createPortIndex));
+        FlowCommandCodec codec = new FlowCommandCodec(loaded.jiffies(), new ProxyNames(proxyNames));
+        return KernelErrors.translate(
+                () -> new ShadowTable(objects, commands, codec, tables.sources(), sourceNat::createPortIndex));
     }
 
-    /**
-     * Returns this node's own flows, for replication to peers.
-     *
-     * @param proxyNames supplies a map from proxy number to name; must supply a new map object after each change
-     */
+    /** Returns this node's own flows, for replication to peers. {@link ProxyNames} explains the supplier's contract. */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(objects::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, commands);
     }

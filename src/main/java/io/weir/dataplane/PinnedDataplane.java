@@ -6,7 +6,6 @@ import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.KernelErrors;
-import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.Counters;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import org.jspecify.annotations.Nullable;
 
 /** Reads a data path from its pinned maps, whether or not a Weir process is running. */
 public final class PinnedDataplane implements AutoCloseable {
@@ -47,25 +45,18 @@ public final class PinnedDataplane implements AutoCloseable {
             return Optional.empty();
         }
         return KernelErrors.translate(() -> {
-            Map<String, BpfMap> maps = pins.sets().own().map(MapSets::open).orElse(Map.of());
-            if (maps.isEmpty()) {
-                if (!pins.sets().others().isEmpty()) {
-                    throw new DataplaneException(
-                            "the data path under " + pinPath + " belongs to another version: use that version, or let"
-                                    + " 'weir run' take it over",
-                            0);
-                }
-                return Optional.empty();
+            Map<String, BpfMap> maps = pins.sets().openOwn().maps();
+            if (maps.isEmpty() && !pins.sets().others().isEmpty()) {
+                throw new DataplaneException(
+                        "the data path under " + pinPath + " belongs to another version: use that version, or let"
+                                + " 'weir run' take it over",
+                        0);
             }
-            return Optional.of(new PinnedDataplane(pins, maps));
+            return maps.isEmpty() ? Optional.empty() : Optional.of(new PinnedDataplane(pins, maps));
         });
     }
 
-    /**
-     * Reads the configuration from the maps. Interface attachments in another network namespace are left out.
-     *
-     * @throws DataplaneException if the maps cannot be read
-     */
+    /** Reads the configuration from the maps. Interface attachments in another network namespace are left out. */
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(pins, record, TcHook.Kind.ofKernel());
@@ -83,21 +74,15 @@ public final class PinnedDataplane implements AutoCloseable {
         return new Counters(this::map);
     }
 
-    /**
-     * Visits the flows whose handshake has completed, in no particular order.
-     *
-     * @param visitor returns false to stop
-     */
+    /** Visits the flows whose handshake has completed, in no particular order, until the visitor returns false. */
     public void walk(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
-        KernelErrors.run(() -> flowTable().walk(tracked -> visitor.test(tracked.flow(), tracked.source())));
-    }
-
-    private FlowTable flowTable() {
-        return new FlowTable(this::map, tables.settings(), Optional.ofNullable(maps.get(MapShape.ROUTE_MARKS)));
+        Optional<BpfMap> marks = Optional.ofNullable(maps.get(MapShape.ROUTE_MARKS));
+        KernelErrors.run(() -> new FlowTable(this::map, tables.settings(), marks)
+                .walk(tracked -> visitor.test(tracked.flow(), tracked.source())));
     }
 
     private BpfMap map(String name) {
-        @Nullable BpfMap map = maps.get(name);
+        BpfMap map = maps.get(name);
         if (map == null) {
             throw new DataplaneException("map " + name + " is not pinned under " + pins.root(), 0);
         }

@@ -43,7 +43,7 @@ final class SourceNat {
     private static final int PORTS = 65_536 - FIRST_PORT;
 
     /** If fewer ports than this lie outside ip_local_port_range, Weir reserves {@link #RESERVED} for source NAT. */
-    private static final int FEWEST_PORTS = 16_384;
+    private static final int MIN_PORTS = 16_384;
 
     private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
 
@@ -62,10 +62,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /**
-     * Whether any listener translates between IPv4 and IPv6. Normally, only targets on other hosts need a NAT source
-     * address. With such a listener, targets on this host need one too.
-     */
+    /** Whether a listener translates between IPv4 and IPv6. Even targets on this host then need a source address. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -77,11 +74,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. With such a listener, even targets on this host need
-     * a NAT source address.
-     *
-     * <p>After a restart, call this for every existing listener before calling {@link #startRouting}. Otherwise
-     * {@code startRouting} would clear the source addresses of the targets on this host.
+     * Updates {@link #crossesFamilies}. After a restart, call this for every listener before {@link #startRouting},
+     * which would otherwise clear the source addresses of the targets on this host.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -166,9 +160,8 @@ final class SourceNat {
         List<Flow> stranded = new ArrayList<>();
         flows.walk(tracked -> {
             if (tracked.flow().protocol() == Protocol.UDP
-                    && tracked.source()
-                            .filter(source -> sources.contains(source.peer().address()))
-                            .isPresent()) {
+                    && tracked.source().isPresent()
+                    && sources.contains(tracked.source().get().peer().address())) {
                 stranded.add(tracked.flow());
             }
             return true;
@@ -193,7 +186,7 @@ final class SourceNat {
     private void choosePorts() {
         PortRange local = Sysctls.localPorts();
         int freePorts = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
-        if (freePorts >= FEWEST_PORTS) {
+        if (freePorts >= MIN_PORTS) {
             tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, freePorts);
             sysctls.releasePorts().forEach(change -> LOG.info("{}", change));
         } else {
@@ -208,14 +201,11 @@ final class SourceNat {
                 Optional<RoutesToTargets.Route> route =
                         crossesFamilies ? routes.toLocalOrRemote(target) : routes.to(target);
                 route.ifPresent(known -> ownSources.put(index, known.source()));
-                tables.targets()
-                        .putRoute(
-                                index,
-                                route.map(known -> tables.sources().number(known.source()))
-                                        .orElse(FlowAbi.SOURCE_NONE),
-                                route.flatMap(RoutesToTargets.Route::network)
-                                        .map(Cidr::prefixLength)
-                                        .orElse(0));
+                int source =
+                        route.isPresent() ? tables.sources().number(route.get().source()) : FlowAbi.SOURCE_NONE;
+                Optional<Cidr> network = route.flatMap(RoutesToTargets.Route::network);
+                int networkBits = network.map(Cidr::prefixLength).orElse(0);
+                tables.targets().putRoute(index, source, networkBits);
             });
         }
     }

@@ -49,7 +49,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .collect(Collectors.toSet());
         List<String> xdp = ModeChoice.programs(listening, mode);
-        List<String> withNames = desired.proxies().stream()
+        List<String> sniProxies = desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(Proxy::name)
                 .toList();
@@ -60,11 +60,9 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         } else {
             stoppers.addAll(refusals(objects, xdp, "weir starts only with :xdp-mode :auto or :tc"));
         }
-        if (!withNames.isEmpty()) {
-            losses.addAll(refusals(
-                    objects,
-                    List.of(BpfObjects.HELLO, BpfObjects.TICK),
-                    "proxies with SNI routes cannot be served (" + String.join(", ", withNames) + ")"));
+        if (!sniProxies.isEmpty()) {
+            String consequence = "proxies with SNI routes cannot be served (" + String.join(", ", sniProxies) + ")";
+            losses.addAll(refusals(objects, List.of(BpfObjects.HELLO, BpfObjects.TICK), consequence));
         }
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }

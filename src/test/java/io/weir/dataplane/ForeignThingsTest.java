@@ -11,7 +11,6 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
-import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
@@ -37,8 +36,8 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class ForeignThingsTest {
 
-    private final LoadedPrograms.How filters =
-            new LoadedPrograms.How(StubPrograms.files(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
+    private final LoadedPrograms.Options filters =
+            new LoadedPrograms.Options(StubPrograms.files(), TcHook.Kind.FILTER, Set.of(), _ -> {});
     private final Namespaces namespaces = new Namespaces("fo");
     private final Path pins =
             Path.of("/sys/fs/bpf/weirtest-fo-" + ProcessHandle.current().pid());

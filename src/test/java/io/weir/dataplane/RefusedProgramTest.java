@@ -12,7 +12,6 @@ import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
-import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
@@ -71,8 +70,8 @@ class RefusedProgramTest {
     void explicit_xdp_mode_fails_with_the_verifier_error() throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());
         elf.put("weir_xdp", unchecked);
-        var how = new LoadedPrograms.How(
-                new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), Takeover.Steps.UNWATCHED);
+        var how = new LoadedPrograms.Options(
+                new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), _ -> {});
         Path pins = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
         try (Namespaces namespaces = new Namespaces("rp")) {
             NetworkNamespace.run(namespaces.make("lb"), () -> {

@@ -11,7 +11,6 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
-import io.weir.dataplane.upgrade.Takeover.Steps;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
@@ -35,7 +34,7 @@ class TakeoverLimitTest extends TakeoverFixture {
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
         }
         Settings less = lab.settings().withMaxConnections(2);
-        assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
+        assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), _ -> {})))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
                         + " or wait until enough have ended");

@@ -9,7 +9,6 @@ import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
-import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
@@ -160,7 +159,7 @@ class TcFiltersTest {
     }
 
     private KernelDataplane open(ObjectFiles files, TcHook.Kind kind) {
-        return KernelDataplane.open(settings, new LoadedPrograms.How(files, kind, Set.of(), Takeover.Steps.UNWATCHED));
+        return KernelDataplane.open(settings, new LoadedPrograms.Options(files, kind, Set.of(), _ -> {}));
     }
 
     private <T> T inside(Callable<T> work) throws Exception {

@@ -31,6 +31,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * A client, a load balancer and a target in their own namespaces. The load balancer's interfaces are {@code front} and {@code
@@ -122,16 +123,16 @@ final class TrafficLab {
 
     /** Opens the data path as a restarted node does. */
     static KernelDataplane reopen(Settings settings) {
-        return reopen(settings, Takeover.Steps.UNWATCHED);
+        return reopen(settings, _ -> {});
     }
 
-    static KernelDataplane reopen(Settings settings, Takeover.Steps steps) {
+    static KernelDataplane reopen(Settings settings, Consumer<Takeover.Step> steps) {
         return reopen(settings, ObjectFiles.shipped(), steps);
     }
 
-    static KernelDataplane reopen(Settings settings, ObjectFiles files, Takeover.Steps steps) {
+    static KernelDataplane reopen(Settings settings, ObjectFiles files, Consumer<Takeover.Step> steps) {
         return KernelDataplane.open(
-                settings, new LoadedPrograms.How(files, TcHook.Kind.ofKernel(), Set.of("front"), steps));
+                settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), Set.of("front"), steps));
     }
 
     ServerSocket listen(String target) throws Exception {

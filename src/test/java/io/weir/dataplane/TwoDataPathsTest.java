@@ -10,7 +10,6 @@ import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
-import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
@@ -213,7 +212,7 @@ class TwoDataPathsTest {
     private KernelDataplane open(int number, TcHook.Kind kind) {
         Settings settings = Settings.DEFAULT.withPinPath(pins.get(number)).withMaxConnections(1000);
         return KernelDataplane.open(
-                settings, new LoadedPrograms.How(StubPrograms.files(), kind, Set.of(), Takeover.Steps.UNWATCHED));
+                settings, new LoadedPrograms.Options(StubPrograms.files(), kind, Set.of(), _ -> {}));
     }
 
     /** Whether the data path is attached to {@code front0} of {@code lb}. */

@@ -5,13 +5,14 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.linux.KernelException;
-import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.net.NetworkLink;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,7 @@ final class AttachmentStatus {
     /** How long the list of an interface's TC programs is cached. Reading that list takes a kernel lock. */
     private static final Duration REFRESH = Duration.ofSeconds(10);
 
-    private static final String SEES_FIRST =
+    private static final String RUNS_FIRST =
             " runs before weir at TC, and may consume packets: detach that program, or attach it after weir";
 
     private final TcHook tc;
@@ -59,14 +60,8 @@ final class AttachmentStatus {
     }
 
     void rename(String before, String now) {
-        Attachment attachment = reasons.remove(before);
-        if (attachment != null) {
-            reasons.put(now, attachment);
-        }
-        List<String> programs = programsBefore.remove(before);
-        if (programs != null) {
-            programsBefore.put(now, programs);
-        }
+        Optional.ofNullable(reasons.remove(before)).ifPresent(attachment -> reasons.put(now, attachment));
+        Optional.ofNullable(programsBefore.remove(before)).ifPresent(programs -> programsBefore.put(now, programs));
     }
 
     void remove(String name) {
@@ -84,12 +79,11 @@ final class AttachmentStatus {
             readKernel(indices);
         }
         Map<String, Attachment> all = new HashMap<>(reasons);
-        down.forEach(name -> all.computeIfPresent(
-                name, (_, known) -> new Attachment(known.mode(), known.why() + "; but the interface is down")));
-        programsBefore.forEach((name, programs) -> all.computeIfPresent(
-                name,
-                (_, known) -> new Attachment(
-                        known.mode(), known.why() + "; but program " + String.join(", ", programs) + SEES_FIRST)));
+        BiConsumer<String, String> addWarning = (name, text) ->
+                all.computeIfPresent(name, (_, known) -> new Attachment(known.mode(), known.why() + "; but " + text));
+        down.forEach(name -> addWarning.accept(name, "the interface is down"));
+        programsBefore.forEach(
+                (name, ids) -> addWarning.accept(name, "program " + String.join(", ", ids) + RUNS_FIRST));
         return all;
     }
 
@@ -98,11 +92,11 @@ final class AttachmentStatus {
         refreshedAt = System.nanoTime();
         try {
             Map<String, List<String>> found = new HashMap<>();
-            indices.forEach((name, index) -> found.put(name, tc.ahead(name, index, TcDirection.INGRESS)));
+            indices.forEach((name, index) -> found.put(name, tc.ahead(name, index)));
             found.values().removeIf(List::isEmpty);
             found.forEach((name, programs) -> {
                 if (!programs.equals(programsBefore.get(name))) {
-                    LOG.warn("{}: program {}{}", name, String.join(", ", programs), SEES_FIRST);
+                    LOG.warn("{}: program {}{}", name, String.join(", ", programs), RUNS_FIRST);
                 }
             });
             programsBefore.clear();

@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,12 +45,7 @@ public final class Attachments {
     /** A request to attach to an interface, with the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
-    /**
-     * The properties of a NIC that decide whether its driver accepts XDP.
-     *
-     * @param offloads the result of {@link NetworkInterfaces#offloads}
-     * @param members the members of a bond
-     */
+    /** What decides whether a driver accepts XDP: the MTU, {@link NetworkInterfaces#offloads} and a bond's members. */
     private record Nic(int mtu, int offloads, Set<Integer> members) {
 
         static Nic of(HostLinks host, NetworkLink link) {
@@ -71,18 +65,15 @@ public final class Attachments {
     /** Renames the pinned links of interfaces that were renamed, and removes those of deleted interfaces. */
     private void followRenames() {
         pins.links().forEach((name, pin) -> {
-            Optional<String> now;
-            try (BpfLink link = BpfLink.open(pin)) {
-                int index = link.info().interfaceIndex();
-                now = index == 0 ? Optional.empty() : NetworkInterfaces.name(index);
-            }
+            int index = BpfLink.info(pin).interfaceIndex();
+            Optional<String> now = index == 0 ? Optional.empty() : NetworkInterfaces.name(index);
             if (now.isEmpty()) {
                 PinDirectory.remove(pin);
             } else if (!now.get().equals(name.interfaceName())) {
                 PinDirectory.rename(pin, pins.link(new LinkName(name.hook(), now.get())));
                 status.rename(name.interfaceName(), now.get());
                 Optional.ofNullable(requests.remove(name.interfaceName()))
-                        .ifPresent(how -> requests.put(now.get(), how));
+                        .ifPresent(request -> requests.put(now.get(), request));
                 owned.release(name.interfaceName());
             }
         });
@@ -117,17 +108,13 @@ public final class Attachments {
 
     /** Returns the XDP mode of each attached interface, and why that mode was chosen. */
     public Map<String, Attachment> reasons() {
-        return status.all(indices());
+        Map<String, Integer> indices = new HashMap<>();
+        requests.forEach((name, request) -> indices.put(name, request.hook().interfaceIndex()));
+        return status.all(indices);
     }
 
     public Set<String> names() {
         return status.names();
-    }
-
-    private Map<String, Integer> indices() {
-        return requests.entrySet().stream()
-                .collect(Collectors.toMap(
-                        Map.Entry::getKey, entry -> entry.getValue().hook().interfaceIndex()));
     }
 
     /**
@@ -192,7 +179,7 @@ public final class Attachments {
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
-        Attachment wanted = ModeChoice.loaded(link, hook.mode(), choose(host, link, hook), objects);
+        Attachment wanted = ModeChoice.loaded(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
         boolean isNew = mode(pins, tc, name, index).isEmpty();
         owned.take(name, index);
         try {
@@ -212,11 +199,7 @@ public final class Attachments {
     /** @throws DataplaneException if the interface is missing or does not carry Ethernet frames */
     public static void requirePossible(String name, Image.Hook hook) {
         HostLinks host = HostLinks.read();
-        choose(host, link(host, name, hook.interfaceIndex()), hook);
-    }
-
-    private static Attachment choose(HostLinks host, NetworkLink link, Image.Hook hook) {
-        return ModeChoice.of(link, hook.mode(), !host.ports(link).isEmpty());
+        ModeChoice.of(host, link(host, name, hook.interfaceIndex()), hook.mode());
     }
 
     /** Changes the XDP mode. Detaches the old program first, as native and generic XDP cannot run together. */
@@ -229,14 +212,12 @@ public final class Attachments {
         if (former.filter(wanted.mode()::equals).isPresent()) {
             return wanted;
         }
-        if (former.isEmpty()) {
-            Optional<DataplaneException> foreign = XdpHook.foreign(link);
-            if (foreign.isPresent()) {
-                if (mode != XdpMode.AUTO) {
-                    throw foreign.get();
-                }
-                return ModeChoice.refused(Optional.empty(), "the interface has another XDP program");
+        Optional<DataplaneException> foreign = former.isEmpty() ? XdpHook.foreign(link) : Optional.empty();
+        if (foreign.isPresent()) {
+            if (mode != XdpMode.AUTO) {
+                throw foreign.get();
             }
+            return ModeChoice.refused(Optional.empty(), "the interface has another XDP program");
         }
         xdp.detach(link.name());
         try {
@@ -266,24 +247,20 @@ public final class Attachments {
             return;
         }
         HostLinks host = HostLinks.read();
-        Map.copyOf(requests)
-                .forEach((name, before) -> host.named(name)
-                        .filter(link -> link.index() == before.hook().interfaceIndex())
-                        .filter(link ->
-                                needsReattach(before.nic(), Nic.of(host, link), XdpHook.mode(pins, name, link.index())))
-                        .ifPresent(link -> {
-                            beforeDetach.accept(name);
-                            xdp.detach(name);
-                            attachAgain(host, link, before.hook());
-                        }));
+        Map.copyOf(requests).forEach((name, before) -> {
+            NetworkLink link = host.links().get(before.hook().interfaceIndex());
+            if (link != null && link.name().equals(name) && needsReattach(link, before.nic(), Nic.of(host, link))) {
+                beforeDetach.accept(name);
+                xdp.detach(name);
+                attachAgain(host, link, before.hook());
+            }
+        });
     }
 
-    /**
-     * Whether the data path must be attached again. If the NIC runs XDP, that is needed only after an MTU change.
-     * Otherwise any change of the NIC is a reason to try XDP again.
-     */
-    private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
-        return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
+    /** A NIC that runs XDP is reattached only after an MTU change. Otherwise any change is a reason to retry XDP. */
+    private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
+        boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();
+        return runsXdp ? before.mtu() != now.mtu() : !before.equals(now);
     }
 
     /** Reattaches the data path to an interface, and falls back to TC if the driver now refuses XDP. */

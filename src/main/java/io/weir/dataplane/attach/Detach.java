@@ -3,12 +3,10 @@ package io.weir.dataplane.attach;
 import io.weir.dataplane.host.DelayInterfaces;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.KernelErrors;
-import io.weir.dataplane.host.LinkName;
 import io.weir.dataplane.host.NextHopNeighbours;
 import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.host.Sysctls;
-import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.TcFilter;
 import io.weir.linux.net.NetworkInterfaces;
@@ -27,10 +25,7 @@ public final class Detach {
 
     private Detach() {}
 
-    /**
-     * @return one message for each object that was removed and each setting that was restored
-     * @throws DataplaneException if an object could not be removed
-     */
+    /** Returns one message for each object that was removed and each setting that was restored. */
     public static List<String> everythingUnder(Path pinPath) {
         PinDirectory pins = new PinDirectory(pinPath);
         HostRecord record = new HostRecord(pinPath);
@@ -43,7 +38,10 @@ public final class Detach {
             record.requireHere(pins);
             done.addAll(new Sysctls(record).closeLocalnet(Optional.empty()));
             if (pins.exists()) {
-                pins.links().forEach((name, pin) -> done.add(detachLink(name, pin)));
+                pins.links().forEach((name, pin) -> {
+                    PinDirectory.detachLink(pin);
+                    done.add("detached " + name.fileName());
+                });
             }
             owned.present().forEach((name, index) -> detachFilters(name, index, done));
             removeClsact(record, done);
@@ -58,20 +56,14 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the ARP and NDP entries of Weir's next hops. Does nothing if another Weir
-     * data path is attached on this host. That data path may need the entries, and its Weir process may not be running
-     * to restore them.
+     * Tells the kernel to stop refreshing the ARP and NDP entries of Weir's next hops, unless another data path is
+     * attached on this host. That data path may need the entries, and may have no running process to restore them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
             done.add("released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
         }
-    }
-
-    private static String detachLink(LinkName name, Path pin) {
-        PinDirectory.detachLink(pin);
-        return "detached " + name.fileName();
     }
 
     private static void detachFilters(String name, int index, List<String> done) {
@@ -87,14 +79,12 @@ public final class Detach {
     private static void removeClsact(HostRecord record, List<String> done) {
         for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
             NetworkInterfaces.index(note.subject()).ifPresent(index -> {
-                boolean hasNoFilters = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
-                if (hasNoFilters) {
+                if (Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side))) {
                     TcFilter.destroyClsact(index);
+                    done.add("removed clsact from " + note.subject());
+                } else {
+                    done.add("left clsact on " + note.subject() + ": other programs have filters there");
                 }
-                done.add(
-                        hasNoFilters
-                                ? "removed clsact from " + note.subject()
-                                : "left clsact on " + note.subject() + ": other programs have filters there");
             });
             record.remove(note);
         }

@@ -26,25 +26,19 @@ public final class LostFrames implements AutoCloseable {
 
     private final List<BpfLink> links = new ArrayList<>();
 
-    private LostFrames() {}
-
-    public static LostFrames watch(Function<String, BpfMap> maps) {
-        LostFrames lost = new LostFrames();
+    public LostFrames(Function<String, BpfMap> maps) {
         byte[] elf = ObjectFiles.read(OBJECT);
         Btf types = Btf.ofObject(elf);
         AbiCheck.require(OBJECT, types);
         try (BpfObject object = BpfObject.open(OBJECT, elf)) {
-            for (Btf.MapDeclaration declared : types.maps()) {
-                object.map(declared.name()).reuse(maps.apply(declared.name()));
-            }
+            types.maps().forEach(declared -> object.map(declared.name()).reuse(maps.apply(declared.name())));
             object.load();
-            lost.attach(object, "weir_lost", "xdp_devmap_xmit");
-            lost.attach(object, "weir_refused", "xdp_redirect_err");
+            attach(object, "weir_lost", "xdp_devmap_xmit");
+            attach(object, "weir_refused", "xdp_redirect_err");
         } catch (KernelException refused) {
-            lost.close();
+            close();
             LOG.warn("cannot count the XDP frames that interfaces refuse: {}", refused.getMessage());
         }
-        return lost;
     }
 
     private void attach(BpfObject object, String name, String tracepoint) {

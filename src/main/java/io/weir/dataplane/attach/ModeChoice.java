@@ -29,7 +29,7 @@ public final class ModeChoice {
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
     /** The buses of Xen and Hyper-V virtual NICs. Packets from other VMs arrive on them with partial checksums. */
-    private static final Set<String> SHARED = Set.of("xen", "vmbus");
+    private static final Set<String> PARAVIRTUAL_BUSES = Set.of("xen", "vmbus");
 
     private ModeChoice() {}
 
@@ -47,8 +47,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // For the loopback interface, "wanted" can be TC by Weir's own choice rather than the operator's. So do not
-        // give the explanation "set by :xdp-mode" for that interface.
+        // Weir itself requests TC for loopback, so "set by :xdp-mode" would be wrong.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }
@@ -58,16 +57,19 @@ public final class ModeChoice {
         if (link.bus().isPresent()) {
             return new Attachment(XdpMode.NATIVE, "the driver supports XDP");
         }
-        if (link.isKind("bond") && !hasMembers) {
-            return new Attachment(XdpMode.TC, "the bond has no members yet");
-        }
         if (link.isKind("bond")) {
-            return new Attachment(XdpMode.NATIVE, "the drivers of the bond's members support XDP");
+            return hasMembers
+                    ? new Attachment(XdpMode.NATIVE, "the drivers of the bond's members support XDP")
+                    : new Attachment(XdpMode.TC, "the bond has no members yet");
         }
         return new Attachment(
                 XdpMode.TC,
                 "not a physical NIC: " + link.kind().orElse("loopback")
                         + ", whose packets come from this host or through another interface");
+    }
+
+    static Attachment of(HostLinks host, NetworkLink link, XdpMode wanted) {
+        return of(link, wanted, !host.ports(link).isEmpty());
     }
 
     private static boolean carriesEthernet(NetworkLink link) {
@@ -81,7 +83,7 @@ public final class ModeChoice {
             return BpfObjects.XDP_GENERIC;
         }
         boolean isPhysical = link.isKind("bond")
-                || link.bus().filter(bus -> !SHARED.contains(bus)).isPresent();
+                || link.bus().filter(bus -> !PARAVIRTUAL_BUSES.contains(bus)).isPresent();
         return isPhysical ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
@@ -90,8 +92,7 @@ public final class ModeChoice {
         HostLinks host = HostLinks.read();
         return interfaces.stream()
                 .flatMap(name -> host.named(name).filter(ModeChoice::carriesEthernet).stream())
-                .flatMap(link -> Stream.of(
-                                of(link, wanted, !host.ports(link).isEmpty()).mode())
+                .flatMap(link -> Stream.of(of(host, link, wanted).mode())
                         .filter(mode -> mode != XdpMode.TC)
                         .map(mode -> program(link, mode)))
                 .distinct()
@@ -120,22 +121,20 @@ public final class ModeChoice {
             objects.program(program);
             return chosen;
         } catch (KernelException refused) {
-            LOG.warn(
-                    "no XDP on {}: {}",
-                    link.name(),
-                    KernelErrors.translate(refused).getMessage());
-            String why = "the kernel refused to load the program " + program + ": " + refused.errorName()
+            String details = KernelErrors.translate(refused).getMessage();
+            LOG.warn("no XDP on {}: {}", link.name(), details);
+            String reason = "the kernel refused to load the program " + program + ": " + refused.errorName()
                     + "; see the log for details";
             if (wanted != XdpMode.AUTO) {
-                throw cannotRun(link, wanted, why, refused);
+                throw cannotRun(link, wanted, reason, refused);
             }
-            return new Attachment(XdpMode.TC, why);
+            return new Attachment(XdpMode.TC, reason);
         }
     }
 
-    static DataplaneException cannotRun(NetworkLink link, XdpMode mode, String why, KernelException cause) {
+    static DataplaneException cannotRun(NetworkLink link, XdpMode mode, String reason, KernelException cause) {
         return new DataplaneException(
-                "interface " + link.name() + " cannot run " + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + why
+                "interface " + link.name() + " cannot run " + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + reason
                         + "; set :xdp-mode :auto, which falls back to TC",
                 cause.errno(),
                 cause);

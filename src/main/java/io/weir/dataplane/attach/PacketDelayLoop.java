@@ -65,7 +65,7 @@ public final class PacketDelayLoop {
     private final BpfObjects objects;
 
     /** The index of the veth interface into which the data path sends packets to delay them; 0 if there is none. */
-    private int first;
+    private int txIndex;
 
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {
         this.use = use;
@@ -75,7 +75,7 @@ public final class PacketDelayLoop {
 
     /** Recreates the veth pair if it was deleted. */
     public void repair() {
-        if (first != 0 && NetworkInterfaces.name(first).isEmpty()) {
+        if (txIndex != 0 && NetworkInterfaces.name(txIndex).isEmpty()) {
             open();
         }
     }
@@ -89,19 +89,14 @@ public final class PacketDelayLoop {
             publish(pair.first());
         } catch (KernelException refused) {
             publish(0);
-            LOG.warn(
-                    "{}: {}",
-                    use.consequenceOfFailure,
-                    KernelErrors.translate(refused).getMessage());
+            String details = KernelErrors.translate(refused).getMessage();
+            LOG.warn("{}: {}", use.consequenceOfFailure, details);
         }
     }
 
-    /**
-     * Tells the data path which veth interface to use for delaying packets. The index 0 means none. For
-     * {@link Use#FRAGMENTS}, this also resets the state of the fragment queue.
-     */
+    /** Tells the data path which veth to use, or 0 for none. For fragments, also resets the state of the queue. */
     private void publish(int interfaceIndex) {
-        first = interfaceIndex;
+        txIndex = interfaceIndex;
         if (use == Use.TICK) {
             DelayedBinding.writeTickInterface(objects, interfaceIndex);
             return;

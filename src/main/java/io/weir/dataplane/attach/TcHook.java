@@ -57,10 +57,7 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /**
-     * Returns the interfaces that may have Weir's clsact filter. A filter has no pin that would show where it is
-     * attached, so all of Weir's interfaces are candidates.
-     */
+    /** Returns the interfaces that may have Weir's clsact filter: all owned ones, because a filter has no pin. */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
@@ -72,25 +69,20 @@ public final class TcHook {
     public boolean isAttached(String name, int index, TcDirection direction) {
         Path pin = pin(name, direction);
         if (Files.exists(pin)) {
-            try (BpfLink link = BpfLink.open(pin)) {
-                return link.info().interfaceIndex() == index;
-            }
+            return BpfLink.info(pin).interfaceIndex() == index;
         }
         return kind == Kind.FILTER && filter(index, direction).query().isPresent();
     }
 
-    /** Lists the programs that run before Weir's and may consume packets. */
-    List<String> ahead(String name, int index, TcDirection direction) {
+    /** Lists the ingress programs that run before Weir's and may consume packets. */
+    List<String> ahead(String name, int index) {
         if (kind == Kind.FILTER) {
-            return filter(index, direction).ahead();
+            return filter(index, TcDirection.INGRESS).ahead();
         }
-        Path pin = pin(name, direction);
-        if (!Files.exists(pin)) {
-            return List.of();
-        }
-        try (BpfLink link = BpfLink.open(pin)) {
-            return BpfLink.tcxAhead(index, direction, link.info().programId());
-        }
+        Path pin = pin(name, TcDirection.INGRESS);
+        return Files.exists(pin)
+                ? BpfLink.tcxAhead(index, TcDirection.INGRESS, BpfLink.info(pin).programId())
+                : List.of();
     }
 
     /** Attaches the program, replacing Weir's previous program if there is one. */

@@ -24,15 +24,10 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
 
     static Optional<XdpMode> mode(PinDirectory pins, String name, int index) {
         Path pin = pins.link(new LinkName(LinkName.Hook.XDP, name));
-        if (!Files.exists(pin)) {
+        if (!Files.exists(pin) || BpfLink.info(pin).interfaceIndex() != index) {
             return Optional.empty();
         }
-        try (BpfLink link = BpfLink.open(pin)) {
-            return link.info().interfaceIndex() != index
-                    ? Optional.empty()
-                    : Xdp.query(index)
-                            .map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
-        }
+        return Xdp.query(index).map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
     }
 
     /** Returns the error to report if another tool has attached an XDP program to the interface. */

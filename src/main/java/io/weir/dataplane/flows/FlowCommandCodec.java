@@ -18,18 +18,10 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 
 /** Converts between replicated flows and the data path's commands and records. */
-public final class FlowCommandCodec {
+public record FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
 
     /** The cap on a flow's age, in jiffies. It is well below 2^31, where 32-bit time comparisons overflow. */
-    private static final long LONGEST = 1L << 30;
-
-    private final Jiffies jiffies;
-    private final ProxyNames proxies;
-
-    FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
-        this.jiffies = jiffies;
-        this.proxies = proxies;
-    }
+    private static final long MAX_AGE = 1L << 30;
 
     public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeKey(command, client, vip, protocol);
@@ -90,15 +82,10 @@ public final class FlowCommandCodec {
     }
 
     private long ticks(long millis) {
-        return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), LONGEST);
+        return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE);
     }
 
-    /**
-     * Converts a record of the flow table to the form that is sent to peers.
-     *
-     * @param now the current time in jiffies
-     * @param sources looks up a source address by its number
-     */
+    /** Converts a record of the flow table to the form that is sent to peers. {@code now} is in jiffies. */
     FlowRecord flow(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
         Flow.Peer target = stored.target();
         return new FlowRecord(

@@ -1,6 +1,7 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.BpfObjects;
@@ -39,40 +40,29 @@ public final class FlowCommands implements AutoCloseable {
      *
      * @param fill writes the command for one item into a zeroed array, just before the command is sent
      * @param results receives each item with its {@code enum order_result}
-     * @param <T> the type of the items
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
-        return new Batch<>(
-                fill,
-                (subject, answer) -> results.accept(subject, (int) FlowCommandAbi.FlowOrder.RESULT.get(answer, 0, 0)));
+        return new Batch<>(fill, (item, answer) -> results.accept(item, (int) FlowOrder.RESULT.get(answer, 0, 0)));
     }
 
-    public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
+    public <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill) {
         Batch<T> batch = batch(fill, (_, _) -> {});
-        subjects.forEach(batch::add);
+        items.forEach(batch::add);
         batch.run();
     }
 
-    /**
-     * Asks the data path to delete the flows. If Java deleted a flow itself, a packet could end the same flow
-     * concurrently, and the flow's end would be counted twice.
-     */
+    /** Asks the data path to delete the flows. A deletion by Java could race with a packet, and be counted twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
-            FlowCommandCodec.writeEnds(
-                    command,
-                    flow.client(),
-                    flow.vip(),
-                    flow.target(),
-                    flow.protocol().number());
-            FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END);
+            int protocol = flow.protocol().number();
+            FlowCommandCodec.writeEnds(command, flow.client(), flow.vip(), flow.target(), protocol);
+            FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END);
         });
     }
 
     /**
-     * Looks up this node's flows by key, and visits them in the order of the keys. A BPF program does the lookups in
-     * batches. Reading the flow table directly would be slower: each flow would need a system call that copies a whole
-     * bucket.
+     * Looks up this node's flows, and visits them in the order of the keys. A BPF program does the lookups in batches,
+     * because a direct lookup would need a system call that copies a whole bucket for each flow.
      */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
@@ -80,7 +70,7 @@ public final class FlowCommands implements AutoCloseable {
                 (key, command) -> {
                     FlowCommandCodec.writeKey(
                             command, key.client(), key.vip(), key.protocol().number());
-                    FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_READ);
+                    FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_READ);
                 },
                 (_, answer) -> {
                     if (record.loadAnswer(answer)) {
@@ -98,53 +88,53 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     /** Runs the commands in the array, and overwrites each command with the data path's response. */
-    private synchronized void run(byte[] given) {
-        int count = given.length / commands.stride();
+    private synchronized void run(byte[] bytes) {
+        int count = bytes.length / commands.stride();
         MemorySegment memory = commands.values(count);
-        MemorySegment.copy(given, 0, memory, ValueLayout.JAVA_BYTE, 0, given.length);
+        MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, 0, bytes.length);
         if (count < commands.entries()) {
-            FlowCommandAbi.FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
+            FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
         program.run();
-        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, given, 0, given.length);
+        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, bytes.length);
     }
 
     /** Collects commands, and sends them whenever the command map is full. */
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
         private final BiConsumer<T, byte[]> answers;
-        private final List<T> subjects = new ArrayList<>();
+        private final List<T> items = new ArrayList<>();
 
         private Batch(BiConsumer<T, byte[]> fill, BiConsumer<T, byte[]> answers) {
             this.fill = fill;
             this.answers = answers;
         }
 
-        public void add(T subject) {
-            subjects.add(subject);
-            if (subjects.size() == commands.entries()) {
+        public void add(T item) {
+            items.add(item);
+            if (items.size() == commands.entries()) {
                 run();
             }
         }
 
         public void run() {
-            if (subjects.isEmpty()) {
+            if (items.isEmpty()) {
                 return;
             }
             int stride = commands.stride();
-            byte[] all = new byte[subjects.size() * stride];
-            for (int i = 0; i < subjects.size(); i++) {
+            byte[] all = new byte[items.size() * stride];
+            for (int i = 0; i < items.size(); i++) {
                 byte[] command = new byte[stride];
-                fill.accept(subjects.get(i), command);
+                fill.accept(items.get(i), command);
                 System.arraycopy(command, 0, all, i * stride, stride);
             }
             FlowCommands.this.run(all);
             byte[] answer = new byte[stride];
-            for (int i = 0; i < subjects.size(); i++) {
+            for (int i = 0; i < items.size(); i++) {
                 System.arraycopy(all, i * stride, answer, 0, stride);
-                answers.accept(subjects.get(i), answer);
+                answers.accept(items.get(i), answer);
             }
-            subjects.clear();
+            items.clear();
         }
     }
 

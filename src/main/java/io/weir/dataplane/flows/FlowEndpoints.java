@@ -33,12 +33,10 @@ record FlowEndpoints(MemorySegment struct) {
     }
 
     Optional<Flow.Peer> target() {
+        IpAddress.Family family = Addresses.family(FlowEnds.TARGET_FAMILY.getInt(struct));
         return FlowEnds.TARGET_PORT.getInt(struct) == 0
                 ? Optional.empty()
-                : Optional.of(peer(
-                        FlowEnds.TARGET,
-                        FlowEnds.TARGET_PORT,
-                        Addresses.family(FlowEnds.TARGET_FAMILY.getInt(struct))));
+                : Optional.of(peer(FlowEnds.TARGET, FlowEnds.TARGET_PORT, family));
     }
 
     Optional<Integer> proxy() {

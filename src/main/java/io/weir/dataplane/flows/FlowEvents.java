@@ -82,44 +82,38 @@ public final class FlowEvents implements EventSource {
     private RawEvent.Change change(MemorySegment record) {
         int flags = Event.FLAGS.getInt(record);
         return switch (Event.TYPE.getInt(record)) {
-            case NodeAbi.EVENT_OPENED -> opening(record);
+            case NodeAbi.EVENT_OPENED -> opening(record, flags);
             case NodeAbi.EVENT_CLOSE_FLAGS ->
                 new RawEvent.FlagsChanged(
                         jiffies.duration(Event.DURATION.get(record) + Event.IDLE.get(record)),
                         jiffies.duration(Event.IDLE.get(record)),
                         flags);
             case NodeAbi.EVENT_PROBE_DUE -> new RawEvent.ProbeDue((flags & FlowAbi.FLOW_DELETED) != 0);
-            default -> end(record);
+            default -> end(record, flags);
         };
     }
 
-    private RawEvent.Opening opening(MemorySegment record) {
+    private RawEvent.Opening opening(MemorySegment record, int flags) {
         long micros = Event.HANDSHAKE.get(record);
         return new RawEvent.Opening(
                 micros == 0 ? Optional.empty() : Optional.of(Duration.of(micros, ChronoUnit.MICROS)),
-                (Event.FLAGS.getInt(record) & FlowAbi.FLOW_PROMOTED) != 0,
+                (flags & FlowAbi.FLOW_PROMOTED) != 0,
                 jiffies.duration(Event.DURATION.get(record)));
     }
 
-    private RawEvent.End end(MemorySegment record) {
+    private RawEvent.End end(MemorySegment record, int flags) {
+        // The measurement can be one jiffy too long, so the connection could appear to end before its last packet.
+        long idle = Math.max(0, Event.IDLE.get(record) - 1);
         return new RawEvent.End(
                 jiffies.duration(Event.DURATION.get(record)),
-                idle(Event.IDLE.get(record)),
+                jiffies.duration(idle),
                 new Flow.Totals(
                         Event.PACKETS.get(record, FlowAbi.DIRECTION_FORWARD),
                         Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
                         Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
                         Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY)),
-                ending(Event.FLAGS.getInt(record)),
-                (Event.FLAGS.getInt(record) & FlowAbi.FLOW_DELETED) != 0);
-    }
-
-    /**
-     * Converts an idle time from jiffies. The measurement can be one jiffy too long, so one jiffy is subtracted.
-     * Otherwise the connection could appear to end before its last packet.
-     */
-    private Duration idle(long ticks) {
-        return jiffies.duration(Math.max(0, ticks - 1));
+                ending(flags),
+                (flags & FlowAbi.FLOW_DELETED) != 0);
     }
 
     private static Ending ending(int flags) {

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -95,7 +94,7 @@ public final class FlowTable {
             FlowState state = stored.state();
             if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
-                oldest.merge(stored.proxy(), age, BinaryOperator.maxBy(Duration::compareTo));
+                oldest.merge(stored.proxy(), age, (one, other) -> one.compareTo(other) > 0 ? one : other);
             }
             return true;
         });

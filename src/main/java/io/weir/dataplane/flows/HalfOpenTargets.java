@@ -61,11 +61,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. This needs a scan of the flow table. The scan's
-     * result is reused for one second.
-     *
-     * <p>To limit CPU use, a slow scan delays the next one (see {@link #PAUSE}). The result can therefore expire before
-     * a new scan is allowed. This method then returns the target's total for all proxies, which may be too high.
+     * Returns the number of half-open flows from one proxy to a target. If the last scan has expired but {@link #PAUSE}
+     * does not allow a new one yet, returns the target's total for all proxies, which may be too high.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -97,12 +94,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a half-open flow has been idle for so long that a drain need not wait for it. There are two cases:
-     * <ul>
-     * <li>A {@code :per-datagram} flow expects no more replies.
-     * <li>A flow's PROXY header was never acknowledged, for example because this node lost the VIP during the
-     * handshake. Such a flow stays in the table for hours.
-     * </ul>
+     * Whether a drain need not wait for an idle flow: a {@code :per-datagram} flow that expects no more replies, or a
+     * flow whose PROXY header was never acknowledged. The latter happens, for example, if this node lost the VIP during
+     * the handshake, and such a flow stays in the table for hours.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

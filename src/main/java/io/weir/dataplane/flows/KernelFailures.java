@@ -76,10 +76,10 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
             if (isWaiting(stored)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
-                Optional.of(pending(stored, age))
-                        .filter(_ -> age.compareTo(PENDING_AFTER) > 0)
-                        .filter(wanted)
-                        .ifPresent(found::add);
+                FailedConnection connection = pending(stored, age);
+                if (age.compareTo(PENDING_AFTER) > 0 && wanted.test(connection)) {
+                    found.add(connection);
+                }
             }
             return found.size() < limit;
         });

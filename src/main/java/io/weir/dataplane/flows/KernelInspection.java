@@ -13,8 +13,8 @@ import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
-import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RoutingTable;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Inspection;
@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.logging.Filter;
 import java.util.stream.IntStream;
 
@@ -33,6 +34,7 @@ import java.util.stream.IntStream;
 public final class KernelInspection implements Inspection, AutoCloseable {
 
     private static final int LOOPBACK = 1;
+    private static final Set<Reason> UNSERVED = Set.of(Reason.NOT_SERVICE, Reason.NO_ROUTE, Reason.FORWARDING_OFF);
 
     private final BpfObjects objects;
     private final FlowCommands commands;
@@ -61,12 +63,11 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     /** Encodes a query for the BPF program. A missing client port becomes 0, which matches no existing connection. */
     private static MemorySegment encode(Question question, int interfaceIndex) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate();
-        Addresses.write(struct, FlowEnds.CLIENT, question.client());
+        Addresses.write(struct, FlowEnds.CLIENT, FlowEnds.FAMILY, question.client());
         Addresses.write(struct, FlowEnds.VIP, question.vip().address());
         FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));
         FlowEnds.VIP_PORT.set(struct, question.vip().port());
         FlowEnds.PROTOCOL.set(struct, question.protocol().number());
-        FlowEnds.FAMILY.set(struct, Addresses.number(question.client().family()));
         FlowEnds.PROXY.set(struct, DiagnosisAbi.NO_PROXY);
         DiagnosisAbi.Question.INTERFACE.set(struct, interfaceIndex);
         int text = ServiceAbi.SniKey.NAME.offset();
@@ -78,46 +79,38 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     private Prediction prediction(Question question, MemorySegment answer) {
         FlowEndpoints ends = new FlowEndpoints(answer);
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Question.REASON);
-        int nameMatch = DiagnosisAbi.Question.NAMED.getInt(answer);
-        int egressInterface = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
+        IpAddress.Family family =
+                ends.target().orElseGet(ends::client).address().family();
+        Flow.Peer source = ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
         return new Prediction(
                 ends.proxy(),
                 ends.target(),
                 reason.map(Reason::text),
-                reason.filter(why -> why.verdict() == Reason.Verdict.DROPPED
-                                || why == Reason.NOT_SERVICE
-                                || why == Reason.NO_ROUTE
-                                || why == Reason.FORWARDING_OFF)
-                        .isPresent(),
-                nameMatch == 0 ? Optional.empty() : nameMatch == 1 ? question.serverName() : question.wildcard(),
+                reason.isPresent()
+                        && (reason.get().verdict() == Reason.Verdict.DROPPED || UNSERVED.contains(reason.get())),
+                switch (DiagnosisAbi.Question.NAMED.getInt(answer)) {
+                    case 0 -> Optional.empty();
+                    case 1 -> question.serverName();
+                    default -> question.wildcard();
+                },
                 Prediction.Choice.values()[DiagnosisAbi.Question.CHOICE.getInt(answer)],
-                question.clientPort().isPresent()
-                        ? Map.of()
-                        : slots(
-                                DiagnosisAbi.Question.GROUP_OFFSET.getInt(answer),
-                                DiagnosisAbi.Question.GROUP_SIZE.getInt(answer)),
-                Optional.of(ends.peer(
-                                DiagnosisAbi.Question.SOURCE,
-                                DiagnosisAbi.Question.SOURCE_PORT,
-                                ends.target()
-                                        .map(target -> target.address().family())
-                                        .orElse(ends.family())))
-                        .filter(source -> !source.address().isUnspecified()),
-                Optional.of(egressInterface)
-                        .filter(index -> index != 0)
-                        .map(index -> new Prediction.Hop(
-                                Addresses.read(
-                                        answer,
-                                        DiagnosisAbi.Question.NEXT_HOP,
-                                        Addresses.family(DiagnosisAbi.Question.NEXT_HOP_FAMILY.getInt(answer))),
-                                NetworkInterfaces.name(index).orElse("interface " + index))),
+                question.clientPort().isPresent() ? Map.of() : slots(answer),
+                source.address().isUnspecified() ? Optional.empty() : Optional.of(source),
+                nextHop(answer),
                 record(answer));
     }
 
-    private Map<Integer, Integer> slots(int offset, int size) {
+    private static Optional<Prediction.Hop> nextHop(MemorySegment answer) {
+        int index = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
+        IpAddress hop = Addresses.read(answer, DiagnosisAbi.Question.NEXT_HOP, DiagnosisAbi.Question.NEXT_HOP_FAMILY);
+        return index == 0 ? Optional.empty() : Optional.of(new Prediction.Hop(hop, KernelTrace.interfaceName(index)));
+    }
+
+    private Map<Integer, Integer> slots(MemorySegment answer) {
+        int offset = DiagnosisAbi.Question.GROUP_OFFSET.getInt(answer);
         Map<Integer, Integer> counts = new HashMap<>();
         try (MappedArray slots = objects.map(MapShape.SLOTS).map()) {
-            IntStream.range(offset, offset + size)
+            IntStream.range(offset, offset + DiagnosisAbi.Question.GROUP_SIZE.getInt(answer))
                     .forEach(slot -> counts.merge(slots.readShort(slot) & 0xffff, 1, Integer::sum));
         }
         return counts;

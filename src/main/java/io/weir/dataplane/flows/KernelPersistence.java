@@ -32,10 +32,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /**
-     * An entry that comes from a peer is backdated by this many jiffies. Otherwise it would count as recently changed,
-     * and would be sent back to the peers.
-     */
+    /** An entry from a peer is backdated by this many jiffies, so that it is not sent back as a recent change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override
@@ -120,15 +117,9 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     /** Decodes a map entry. Returns empty if the entry has expired. */
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
         Duration left = jiffies.since(now, Persistence.EXPIRES.get(value));
-        Optional<Endpoint> server = Optional.of(Persistence.FAMILY.getInt(value))
-                .filter(family -> family != 0)
-                .map(family -> new Endpoint(
-                        Addresses.read(value, Persistence.ADDRESS, Addresses.family(family)),
-                        Optional.empty(),
-                        Persistence.PORT.getInt(value)));
-        return left.isZero()
-                ? Optional.empty()
-                : Optional.of(
-                        new PersistenceEntry(key, server, jiffies.since(Persistence.SINCE.get(value), now), left));
+        Optional<Endpoint> server = Addresses.find(value, Persistence.ADDRESS, Persistence.FAMILY)
+                .map(address -> new Endpoint(address, Optional.empty(), Persistence.PORT.getInt(value)));
+        Duration age = jiffies.since(Persistence.SINCE.get(value), now);
+        return left.isZero() ? Optional.empty() : Optional.of(new PersistenceEntry(key, server, age, left));
     }
 }

@@ -111,20 +111,16 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // A packet counts as forwarded in two cases:
-        // - The data path sent the packet, even if only back to its sender.
-        // - The egress hook passed the packet to the kernel, which then transmits it.
-        Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
-                ? Reason.Verdict.DROPPED
-                : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS
-                        ? Reason.Verdict.FORWARDED
-                        : Reason.Verdict.PASSED;
+        // A packet counts as forwarded if the data path sent it, even back to its sender, or if it passed egress.
+        Reason.Verdict defaultVerdict = switch (verdict) {
+            case DiagnosisAbi.TRACE_DROPPED -> Reason.Verdict.DROPPED;
+            case DiagnosisAbi.TRACE_SENT -> Reason.Verdict.FORWARDED;
+            default -> hook == DiagnosisAbi.TRACE_EGRESS ? Reason.Verdict.FORWARDED : Reason.Verdict.PASSED;
+        };
         return new TracedPacket(
                 ends.time(Trace.TIME),
                 HOOKS.getOrDefault(hook, ""),
-                interfaces.computeIfAbsent(
-                        Trace.INTERFACE.getInt(record),
-                        index -> NetworkInterfaces.name(index).orElse("interface " + index)),
+                interfaces.computeIfAbsent(Trace.INTERFACE.getInt(record), KernelTrace::interfaceName),
                 ends.proxy().flatMap(names::proxy),
                 ends.client(),
                 ends.target(),
@@ -143,6 +139,10 @@ final class KernelTrace implements Inspection.Trace {
     private static Frame frame(MemorySegment record, Field bytes, Field length) {
         return new Frame(
                 record.asSlice(bytes.offset(), bytes.size()).toArray(ValueLayout.JAVA_BYTE), length.getInt(record));
+    }
+
+    static String interfaceName(int index) {
+        return NetworkInterfaces.name(index).orElse("interface " + index);
     }
 
     @Override

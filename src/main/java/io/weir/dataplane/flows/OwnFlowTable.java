@@ -49,9 +49,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // If the table id changes, peers assume that this node has lost its flows. So the id must not change when the
-        // flow table is resized. A resize replaces the flow map but keeps the target map, so derive the id from the
-        // target map.
+        // Peers take a new table id to mean that this node has lost its flows. So derive the id from the target map,
+        // which unlike the flow map survives a resize.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

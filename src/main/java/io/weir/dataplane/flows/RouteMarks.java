@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Reads the map that records each flow's SNI route. See {@code bpf/sni/route_mark.h}. Not thread-safe. */
 public final class RouteMarks {
@@ -27,10 +28,7 @@ public final class RouteMarks {
     private final MemorySegment place;
     private final MemorySegment mark;
 
-    /**
-     * Copies the server names from the SNI route map {@code routes}, so later changes to that map are not seen. This
-     * object's buffers are allocated in {@code arena}, so the arena must outlive this object.
-     */
+    /** Takes a snapshot of the server names in {@code routes}. The arena must outlive this object. */
     RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
         this.marks = marks;
         this.place = arena.allocate(JAVA_INT);
@@ -38,10 +36,7 @@ public final class RouteMarks {
         routes.forEach((key, _) -> names.put(hash(key), key.getString(ServiceAbi.SniKey.NAME.offset())));
     }
 
-    /**
-     * Returns the name of a flow's SNI route. Returns empty if the flow used no SNI route, if it began on another node,
-     * or if the route was removed.
-     */
+    /** Returns a flow's SNI route. Empty if it had none, began on another node, or if the route was removed. */
     Optional<String> of(StoredFlow flow) {
         place.set(JAVA_INT, 0, flow.place());
         return flow.splice()
@@ -59,28 +54,18 @@ public final class RouteMarks {
         try (Arena arena = Arena.ofConfined()) {
             FlowLookup table = new FlowLookup(objects::map, arena);
             MemorySegment place = arena.allocate(JAVA_INT);
-            MemorySegment newPlace = arena.allocate(JAVA_INT);
             MemorySegment mark = arena.allocate(JAVA_LONG);
             FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {
                 place.set(JAVA_INT, 0, flow.place());
                 if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
-                    copyOf(flow, table).ifPresent(copy -> {
-                        newPlace.set(JAVA_INT, 0, copy.place());
-                        to.update(newPlace, mark);
-                    });
+                    // Also compare the sequence number offsets, because a newer connection may have reused the ports.
+                    Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
+                    table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy)
+                            .ifPresent(copy -> to.put(copy.place(), mark));
                 }
                 return true;
             });
         }
-    }
-
-    /**
-     * Finds the copy of a flow in the new flow table. Addresses and ports do not identify the copy, because a newer
-     * connection may have reused them. So the flows' TCP sequence number offsets must match too.
-     */
-    private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
-        return table.find(
-                flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));
     }
 
     /** Hashes the server name in a key of the map {@code sni_routes}. */

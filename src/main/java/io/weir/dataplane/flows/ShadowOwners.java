@@ -44,13 +44,14 @@ final class ShadowOwners {
     }
 
     Set<NodeId> all() {
-        Set<NodeId> all = new TreeSet<>();
-        numbers.forEach((owner, number) -> {
-            if (shadowCount.applyAsLong(number) > 0) {
-                all.add(owner);
-            }
-        });
+        Set<NodeId> all = new TreeSet<>(numbers.keySet());
+        all.removeIf(owner -> count(owner) <= 0);
         return all;
+    }
+
+    long count(NodeId owner) {
+        Integer number = numbers.get(owner);
+        return number == null ? 0 : shadowCount.applyAsLong(number);
     }
 
     /** Returns the peer numbers that appear in replicated flows, but for which no peer name is stored. */
@@ -89,18 +90,12 @@ final class ShadowOwners {
 
     /** Returns the id of the peer's flow table, as stored by {@link #noteTable}; empty if none was stored. */
     OptionalLong table(NodeId owner) {
-        OptionalInt number = known(owner);
-        if (number.isEmpty()) {
-            return OptionalLong.empty();
-        }
-        long table = ShadowOwner.TABLE.get(map.get(number.getAsInt()));
+        Integer number = numbers.get(owner);
+        long table = number == null ? 0 : ShadowOwner.TABLE.get(map.get(number));
         return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
-    /**
-     * Stores the id of a peer's flow table. Only a limited number of peers can be stored. For any further peer this
-     * method does nothing, because that peer's flows are not stored either.
-     */
+    /** Stores the id of a peer's flow table, unless no number is free. The peer's flows are then not stored either. */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));
     }

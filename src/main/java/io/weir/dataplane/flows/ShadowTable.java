@@ -46,8 +46,7 @@ public final class ShadowTable implements Shadows {
     private Consumer<List<FlowRecord>> unknownFlows = _ -> {};
 
     /**
-     * Opens the table. The table may still hold replicas from an earlier Weir process. Such a replica is removed if
-     * the peer that owns it can no longer be identified.
+     * Opens the table. Removes the replicas of an earlier process whose peer can no longer be identified.
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored
@@ -55,8 +54,7 @@ public final class ShadowTable implements Shadows {
     public ShadowTable(
             BpfObjects objects,
             FlowCommands commands,
-            Jiffies jiffies,
-            ProxyNames proxies,
+            FlowCommandCodec codec,
             SourceTable sources,
             Runnable createPortIndex) {
         this.createPortIndex = createPortIndex;
@@ -64,7 +62,7 @@ public final class ShadowTable implements Shadows {
         this.objects = objects;
         this.commands = commands;
 
-        this.codec = new FlowCommandCodec(jiffies, proxies);
+        this.codec = codec;
         this.owners = new ShadowOwners(
                 objects.map(MapShape.SHADOW_OWNERS), number -> read(FlowCommandAbi.ShadowState.OWNED, number));
         Set<Integer> nameless = owners.nameless();
@@ -75,8 +73,8 @@ public final class ShadowTable implements Shadows {
 
     /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
     public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
-        ShadowTable table = new ShadowTable(
-                objects, commands, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {});
+        FlowCommandCodec codec = new FlowCommandCodec(jiffies, new ProxyNames(Map::of));
+        ShadowTable table = new ShadowTable(objects, commands, codec, new SourceTable(objects::map), () -> {});
         table.owners().forEach(table::forget);
     }
 
@@ -146,8 +144,8 @@ public final class ShadowTable implements Shadows {
         owners.known(owner).ifPresent(number -> commands.runAll(flows, writer(FlowCommandAbi.ORDER_REMOVE, number)));
     }
 
-    private BiConsumer<FlowRecord, byte[]> writer(int work, int owner) {
-        return (flow, command) -> codec.write(command, work, owner, flow, sources);
+    private BiConsumer<FlowRecord, byte[]> writer(int order, int owner) {
+        return (flow, command) -> codec.write(command, order, owner, flow, sources);
     }
 
     @Override
@@ -195,8 +193,7 @@ public final class ShadowTable implements Shadows {
 
     @Override
     public long count(NodeId owner) {
-        OptionalInt number = owners.known(owner);
-        return number.isEmpty() ? 0 : read(FlowCommandAbi.ShadowState.OWNED, number.getAsInt());
+        return owners.count(owner);
     }
 
     @Override
@@ -210,22 +207,18 @@ public final class ShadowTable implements Shadows {
         return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
     }
 
-    private long walk(int work, NodeId owner, Predicate<FlowRecord> filter) {
+    private long walk(int order, NodeId owner, Predicate<FlowRecord> filter) {
         OptionalInt number = owners.known(owner);
-        return number.isEmpty() ? 0 : walk(work, Set.of(number.getAsInt()), filter);
+        return number.isEmpty() ? 0 : walk(order, Set.of(number.getAsInt()), filter);
     }
 
-    /**
-     * Runs the command {@code work} on each replica that matches the filter. Returns how many replicas were changed.
-     *
-     * @param numbers the numeric ids of the peers whose replicas are visited
-     */
-    private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> filter) {
+    /** Runs a command on the matching replicas of the peers with these numbers. Returns how many were changed. */
+    private long walk(int order, Set<Integer> numbers, Predicate<FlowRecord> filter) {
         long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
         long[] done = {0};
         FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = commands.batch(
-                (owned, command) -> codec.write(command, work, owned.getValue(), owned.getKey(), sources),
+                (owned, command) -> codec.write(command, order, owned.getValue(), owned.getKey(), sources),
                 (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,28 +30,21 @@ public final class ShadowTargets implements AutoCloseable {
 
     private final Function<String, BpfMap> maps;
     private final TargetTable targets;
-    private final LongSupplier nanos;
 
     /**
-     * The result of the last scan: the configured targets that no replicated flow uses. The unused targets are stored
-     * because their number is limited. The used targets have no such limit, because peers may use targets that are not
-     * configured here.
+     * The configured targets that no replicated flow used in the last scan. The set of used targets would be unbounded,
+     * because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
-    private Optional<Thread> walk = Optional.empty();
-    private long walked;
+    private Optional<Thread> scan = Optional.empty();
+    private long scannedAt;
     private volatile boolean closed;
 
-    /**
-     * @param maps looks up a BPF map by name. This class does not close the maps
-     * @param targets this node's targets, by index
-     * @param nanos a monotonic clock
-     */
-    public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets, LongSupplier nanos) {
+    /** @param maps looks up a map by name; the caller closes the maps */
+    public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets) {
         this.maps = maps;
         this.targets = targets;
-        this.nanos = nanos;
     }
 
     /**
@@ -63,15 +55,15 @@ public final class ShadowTargets implements AutoCloseable {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;
         }
-        if (idle.isPresent() && nanos.getAsLong() - walked < FRESH_NANOS) {
+        if (idle.isPresent() && System.nanoTime() - scannedAt < FRESH_NANOS) {
             return targets.at(target)
                     .map(ShadowTargets::withoutZone)
                     .filter(endpoint -> !idle.get().contains(endpoint))
                     .isPresent();
         }
-        if (!closed && walk.filter(Thread::isAlive).isEmpty()) {
-            walk = Optional.of(
-                    Thread.ofPlatform().daemon().name("weir-shadow-targets").start(this::walk));
+        if (!closed && scan.filter(Thread::isAlive).isEmpty()) {
+            scan = Optional.of(
+                    Thread.ofPlatform().daemon().name("weir-shadow-targets").start(this::scan));
         }
         return true;
     }
@@ -80,7 +72,7 @@ public final class ShadowTargets implements AutoCloseable {
         return new Endpoint(target.address(), Optional.empty(), target.port());
     }
 
-    private void walk() {
+    private void scan() {
         Set<Endpoint> unused = new HashSet<>();
         try {
             targets.read().values().forEach(endpoint -> unused.add(withoutZone(endpoint)));
@@ -91,7 +83,7 @@ public final class ShadowTargets implements AutoCloseable {
         }
         synchronized (this) {
             idle = Optional.of(unused);
-            walked = nanos.getAsLong();
+            scannedAt = System.nanoTime();
         }
     }
 
@@ -113,7 +105,7 @@ public final class ShadowTargets implements AutoCloseable {
         closed = true;
         Optional<Thread> last;
         synchronized (this) {
-            last = walk;
+            last = scan;
         }
         last.ifPresent(thread -> Interrupts.await(thread::join));
     }

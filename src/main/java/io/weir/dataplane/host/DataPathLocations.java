@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");
-    private static final Path FIRST = Path.of("/proc/1/ns/net");
+    private static final Path INITIAL = Path.of("/proc/1/ns/net");
 
     private DataPathLocations() {}
 
@@ -38,9 +38,8 @@ public final class DataPathLocations {
     /** Whether this process has its own mount namespace, in which the host's BPF file system may be invisible. */
     private static boolean hasOwnMounts() {
         try {
-            Path mounts = Path.of("ns", "mnt");
-            return !Files.readSymbolicLink(Path.of("/proc/self").resolve(mounts))
-                    .equals(Files.readSymbolicLink(Path.of("/proc/1").resolve(mounts)));
+            return !Files.readSymbolicLink(Path.of("/proc/self/ns/mnt"))
+                    .equals(Files.readSymbolicLink(Path.of("/proc/1/ns/mnt")));
         } catch (IOException | UnsupportedOperationException unreadable) {
             return false;
         }
@@ -51,12 +50,9 @@ public final class DataPathLocations {
         if (parent != null && Files.isDirectory(parent) && !Files.isExecutable(parent)) {
             return "permission denied while searching " + parent + " for a data path: run the command with sudo";
         }
+        String paths = others.stream().map(Path::toString).collect(Collectors.joining(", "));
         return "nothing is pinned under " + pinPath + ": start the node with 'weir run', or set --pin-path"
-                + (others.isEmpty()
-                        ? ""
-                        : others.stream()
-                                .map(Path::toString)
-                                .collect(Collectors.joining(", ", " (other pin paths on this host: ", ")")));
+                + (others.isEmpty() ? "" : " (other pin paths on this host: " + paths + ")");
     }
 
     /**
@@ -64,7 +60,7 @@ public final class DataPathLocations {
      * the initial namespace and those in /run/netns are searched.
      */
     static Optional<String> namespace(String cookie) {
-        return Stream.concat(Stream.of(FIRST), PinDirectory.children(NAMED).stream())
+        return Stream.concat(Stream.of(INITIAL), PinDirectory.children(NAMED).stream())
                 .filter(path -> cookie(path).filter(cookie::equals).isPresent())
                 .findFirst()
                 .map(path -> "nsenter --net=" + path);

@@ -3,6 +3,7 @@ package io.weir.dataplane.host;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RateLimitedVeth;
 import io.weir.model.Hashes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -54,20 +55,19 @@ public enum DelayInterfaces {
     }
 
     /** Whether an entry of the {@link HostRecord} names one of this data path's veth pairs. */
-    static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
+    static boolean isValid(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }
 
     /** Removes the interfaces, and returns one message for each pair. */
     public static List<String> remove(HostRecord record) {
-        List<HostRecord.Entry> entries = record.entries(KIND);
-        entries.forEach(entry -> {
+        List<String> messages = new ArrayList<>();
+        for (HostRecord.Entry entry : record.entries(KIND)) {
             RateLimitedVeth.remove(entry.subject());
             record.remove(entry);
-        });
-        return entries.stream()
-                .map(entry -> "removed the interface " + entry.subject())
-                .toList();
+            messages.add("removed the interface " + entry.subject());
+        }
+        return messages;
     }
 
     /** Builds an interface name that is unique to the data path, within the kernel's limit of 15 characters. */

@@ -65,9 +65,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             List<NetworkLink> all,
             Function<List<NetworkLink>, Map<Integer, XdpFeatures>> features,
             Predicate<NetworkLink> stripsTags) {
-        Map<Integer, NetworkLink> links = all.stream()
-                .collect(Collectors.toMap(
-                        NetworkLink::index, Function.identity(), (one, other) -> other, LinkedHashMap::new));
+        Map<Integer, NetworkLink> links = new LinkedHashMap<>();
+        all.forEach(link -> links.put(link.index(), link));
         Set<Integer> tagged = all.stream()
                 .filter(link -> link.isKind(VLAN))
                 .map(NetworkLink::lower)
@@ -117,10 +116,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
 
     /** Returns the index of the bond that the interface is a member of, or 0. Members run their bond's BPF programs. */
     public int bond(NetworkLink link) {
-        return Optional.ofNullable(links.get(link.master()))
-                .filter(master -> master.isKind(BOND))
-                .map(NetworkLink::index)
-                .orElse(0);
+        NetworkLink master = links.get(link.master());
+        return master != null && master.isKind(BOND) ? master.index() : 0;
     }
 
     /**
@@ -162,7 +159,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         Map<Integer, XdpFeatures> features = new HashMap<>();
         for (NetworkLink link : links) {
             String driver = NetworkInterfaces.driver(link.name()).orElse("");
-            if (takesFrames(driver, runsNative(link))) {
+            Optional<Xdp.Mode> mode = Xdp.query(link.index()).map(Xdp.Attached::mode);
+            if (takesFrames(driver, mode.equals(Optional.of(Xdp.Mode.NATIVE)))) {
                 features.put(link.index(), XdpFeatures.TAKES_FRAMES);
             }
         }
@@ -170,14 +168,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     static boolean takesFrames(String driver, boolean runsNative) {
-        // The result is false for veth. A veth accepts redirected frames only if its other end has XDP or GRO enabled,
-        // and Weir cannot check that.
+        // False for veth: Weir cannot check whether the other end has XDP or GRO enabled, which redirects need.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
-    }
-
-    private static boolean runsNative(NetworkLink link) {
-        return Xdp.query(link.index())
-                .filter(program -> program.mode() == Xdp.Mode.NATIVE)
-                .isPresent();
     }
 }

@@ -50,13 +50,7 @@ public final class HostRecord {
     private final LineFile file;
     private final List<Entry> entries = new ArrayList<>();
 
-    /**
-     * One recorded change.
-     *
-     * @param kind the kind of object, such as a sysctl or an interface
-     * @param subject the object's name
-     * @param before the object's previous value
-     */
+    /** A change to an object of some kind, such as a sysctl, with the object's name and its previous value. */
     public record Entry(String kind, String subject, String before) {}
 
     public HostRecord(Path pinPath) {
@@ -70,44 +64,37 @@ public final class HostRecord {
                     .map(line -> line.split("\t", -1))
                     .filter(parts -> parts.length == 3)
                     .map(parts -> new Entry(parts[0], parts[1], parts[2]))
-                    .filter(this::isPossible)
+                    .filter(this::isValid)
                     .forEach(entries::add);
-
         } catch (IOException failed) {
             throw new DataplaneException("cannot read " + file.path() + ": " + failed.getMessage(), 0, failed);
         }
     }
 
     /** Validates an entry from the file, because Weir later acts on the entry as root to undo the recorded change. */
-    private boolean isPossible(Entry entry) {
-        boolean isPossible = switch (entry.kind()) {
+    private boolean isValid(Entry entry) {
+        boolean isValid = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
-            case Sysctls.KIND -> Sysctls.isPossible(entry);
+            case Sysctls.KIND -> Sysctls.isValid(entry);
             case OwnedInterfaces.KIND ->
                 entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> entry.subject().matches(INTERFACE);
-            case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
+            case DelayInterfaces.KIND -> DelayInterfaces.isValid(this, entry);
             default -> true; // an unknown kind comes from another Weir version, and is never acted on
         };
-        if (!isPossible) {
+        if (!isValid) {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
         }
-        return isPossible;
+        return isValid;
     }
 
     Path pinPath() {
         return pinPath;
     }
 
-    /**
-     * Checks that the data path is not attached in another network namespace. If the file names another namespace but
-     * nothing is attached there any more, empties the file.
-     *
-     * @throws DataplaneException if the data path is attached in another network namespace
-     */
+    /** Throws if the data path is attached in another network namespace. Empties an obsolete file. */
     public void requireHere(PinDirectory pins) {
-        Optional<String> namespace = namespace();
-        if (namespace.filter(here()::equals).isPresent()) {
+        if (namespace().filter(here()::equals).isPresent()) {
             return;
         }
         Optional<String> elsewhere = elsewhere(pins);
@@ -124,7 +111,9 @@ public final class HostRecord {
     public Optional<String> elsewhere(PinDirectory pins) {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
-                .filter(_ -> pins.links().values().stream().anyMatch(HostRecord::isAttached))
+                // The link of a deleted interface reports the index 0.
+                .filter(_ -> pins.links().values().stream()
+                        .anyMatch(pin -> BpfLink.info(pin).interfaceIndex() != 0))
                 .map(cookie -> "is attached in another network namespace: enter that namespace ("
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
@@ -148,10 +137,7 @@ public final class HostRecord {
                 .toList();
     }
 
-    /**
-     * Returns the BPF pin directories of all recorded data paths. Skips directories that are not visible in this mount
-     * namespace.
-     */
+    /** Returns the pin directories of all recorded data paths that are visible in this mount namespace. */
     static List<Path> pinned() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();
@@ -182,10 +168,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /**
-     * Records changes before they are made. If a sysctl or other object already has an entry, the new entry is dropped,
-     * because the first entry has the original value.
-     */
+    /** Records changes before they are made. An object's first entry is kept, because it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {
@@ -213,30 +196,19 @@ public final class HostRecord {
         return Long.toUnsignedString(Libc.networkNamespaceCookie());
     }
 
-    /** Whether a pinned BPF link is still attached. The link of a deleted interface reports the index 0. */
-    private static boolean isAttached(Path link) {
-        try (BpfLink opened = BpfLink.open(link)) {
-            return opened.info().interfaceIndex() != 0;
-        }
-    }
-
     private void store() {
-        try {
-            if (entries.isEmpty()) {
+        List<String> lines = entries.stream()
+                .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.before())
+                .toList();
+        // Keep the temporary file outside DIRECTORY, where other processes treat every file as a HostRecord.
+        Path temporary = DIRECTORY.resolveSibling(PinDirectory.name(file.path()) + ".new");
+        KernelErrors.io("cannot write " + file.path(), () -> {
+            if (lines.isEmpty()) {
                 OwnFiles.remove(file.path());
-                return;
+            } else {
+                OwnFiles.replaceBy(temporary, file.path(), lines, OwnFiles.FOR_ALL);
             }
-            // Keep the temporary file outside DIRECTORY, where other processes treat every file as a HostRecord.
-            OwnFiles.replaceBy(
-                    DIRECTORY.resolveSibling(PinDirectory.name(file.path()) + ".new"),
-                    file.path(),
-                    entries.stream()
-                            .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.before())
-                            .toList(),
-                    OwnFiles.FOR_ALL);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot write " + file.path() + ": " + failed.getMessage(), 0, failed);
-        }
+        });
     }
 
     /**

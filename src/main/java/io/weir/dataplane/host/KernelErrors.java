@@ -3,6 +3,8 @@ package io.weir.dataplane.host;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Converts a {@link KernelException} to the engine's {@link DataplaneException}, and adds advice. */
@@ -31,12 +33,24 @@ public final class KernelErrors {
     }
 
     static DataplaneException translate(KernelRequirements requirements, KernelException refused) {
-        return requirements
-                .unmet(refused)
-                .map(unmet -> new DataplaneException(unmet + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused))
-                .orElseGet(() -> {
-                    String advice = refused.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";
-                    return new DataplaneException(refused.getMessage() + advice, refused.errno(), refused);
-                });
+        Optional<String> unmet = requirements.unmet(refused);
+        if (unmet.isPresent()) {
+            return new DataplaneException(unmet.get() + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused);
+        }
+        String advice = refused.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";
+        return new DataplaneException(refused.getMessage() + advice, refused.errno(), refused);
+    }
+
+    interface FileOperation {
+        void run() throws IOException;
+    }
+
+    /** Runs a file operation. If it fails, the exception's message begins with {@code failure}. */
+    static void io(String failure, FileOperation operation) {
+        try {
+            operation.run();
+        } catch (IOException cause) {
+            throw new DataplaneException(failure + ": " + cause.getMessage(), 0, cause);
+        }
     }
 }

@@ -1,16 +1,9 @@
 package io.weir.dataplane.host;
 
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/**
- * The file name of a pinned link. Dots, which VLAN interface names contain, are escaped because the BPF file system
- * does not allow them.
- */
+/** The file name of a pinned link. Dots, as in VLAN names, are escaped because the BPF file system forbids them. */
 public record LinkName(Hook hook, String interfaceName) {
-
-    private static final Pattern PATTERN = Pattern.compile("([a-z-]+)@(.+)");
 
     public enum Hook {
         XDP("xdp"),
@@ -29,14 +22,11 @@ public record LinkName(Hook hook, String interfaceName) {
     }
 
     public static Optional<LinkName> parse(String fileName) {
-        Matcher parts = PATTERN.matcher(fileName);
-        if (!parts.matches()) {
-            return Optional.empty();
-        }
-        String name = parts.group(2).replace("%2e", ".").replace("%25", "%");
         for (Hook hook : Hook.values()) {
-            if (hook.text.equals(parts.group(1))) {
-                return Optional.of(new LinkName(hook, name));
+            String prefix = hook.text + "@";
+            if (fileName.startsWith(prefix) && !fileName.equals(prefix)) {
+                String name = fileName.substring(prefix.length());
+                return Optional.of(new LinkName(hook, name.replace("%2e", ".").replace("%25", "%")));
             }
         }
         return Optional.empty();

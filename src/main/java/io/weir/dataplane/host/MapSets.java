@@ -1,18 +1,17 @@
 package io.weir.dataplane.host;
 
 import io.weir.dataplane.abi.AbiCheck;
-import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.files.OwnFiles;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The sets of pinned BPF maps, one directory per set. A directory is named after the hash of the map layouts (the ABI).
@@ -27,7 +26,7 @@ import java.util.regex.Pattern;
  *
  * A set changes its state when its directory is renamed. Such a rename is atomic in the BPF file system.
  */
-public final class MapSets {
+public record MapSets(Path root) {
 
     static final String PERMISSIONS = "rwx------";
 
@@ -36,31 +35,21 @@ public final class MapSets {
     private static final String OLD = "_old";
     private static final Pattern NAME = Pattern.compile("[0-9a-f]{12}(" + MAKING + "|" + NEXT + "|" + OLD + ")?");
 
-    private final Path root;
-
-    MapSets(Path root) {
-        this.root = root;
-    }
-
     public static boolean isSet(Path directory) {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /**
-     * Returns the directory of the pinned maps whose layouts match this build. After an unfinished migration, both
-     * {@code HASH} and {@code HASH_next} may exist. This method then returns {@code HASH_next}, the destination of the
-     * migration.
-     */
+    /** Returns the set with this build's layouts. During a migration, that is the migration's destination. */
     public Optional<Path> own() {
-        return Optional.of(next())
-                .filter(Files::isDirectory)
-                .or(() -> Optional.of(active()).filter(Files::isDirectory));
+        return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }
 
-    /**
-     * Lists the directories other than {@link #own} whose maps may still hold flows. They come from another version of
-     * Weir or from an aborted migration.
-     */
+    /** Opens the maps of {@link #own}; the result has no maps if there is no such set. */
+    public Opened openOwn() {
+        return new Opened(own().map(MapSets::open).orElse(Map.of()), true);
+    }
+
+    /** Lists the other sets that may still hold flows. They come from another version or an aborted migration. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
@@ -83,12 +72,8 @@ public final class MapSets {
 
     /** Pins new maps in a directory whose name marks them as incomplete. */
     public void make(Map<String, BpfMap> maps) {
-        Path unfinished = active().resolveSibling(AbiCheck.hash() + MAKING);
-        try {
-            OwnFiles.directory(unfinished, PERMISSIONS);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot create " + unfinished + ": " + failed.getMessage(), 0, failed);
-        }
+        Path unfinished = root.resolve(AbiCheck.hash() + MAKING);
+        KernelErrors.io("cannot create " + unfinished, () -> OwnFiles.directory(unfinished, PERMISSIONS));
         maps.forEach((name, map) -> map.pin(unfinished.resolve(name)));
     }
 
@@ -102,7 +87,7 @@ public final class MapSets {
 
     /** Renames the new directory of maps to mark it as complete, so that programs may use the maps. */
     public void markComplete() {
-        rename(active().resolveSibling(AbiCheck.hash() + MAKING), next());
+        rename(root.resolve(AbiCheck.hash() + MAKING), next());
     }
 
     /** Marks older directories of pinned maps as unused. Call this once their flows are copied to {@link #own}. */
@@ -128,19 +113,11 @@ public final class MapSets {
         return maps;
     }
 
-    /**
-     * The opened maps of one directory, by name.
-     *
-     * @param isOwnAbi whether the maps have the layouts of this build
-     */
+    /** The opened maps of one set, by name, and whether they have the layouts of this build. */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {
             return new Opened(MapSets.open(set), hash(set).equals(AbiCheck.hash()));
-        }
-
-        public static Opened none() {
-            return new Opened(Map.of(), true);
         }
 
         @Override
@@ -159,10 +136,10 @@ public final class MapSets {
 
     /** Lists the directories of maps. Directories with the suffix {@code _next} come last. */
     private List<Path> sets() {
-        List<Path> sets = new ArrayList<>(
-                PinDirectory.children(root).stream().filter(MapSets::isSet).toList());
-        sets.sort((one, other) -> Boolean.compare(isInStage(one, NEXT), isInStage(other, NEXT)));
-        return sets;
+        return PinDirectory.children(root).stream()
+                .filter(MapSets::isSet)
+                .sorted(Comparator.comparing(set -> isInStage(set, NEXT)))
+                .toList();
     }
 
     private static boolean isInStage(Path set, String stage) {
@@ -174,10 +151,6 @@ public final class MapSets {
     }
 
     private static void rename(Path from, Path to) {
-        try {
-            Files.move(from, to);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot rename " + from + ": " + failed.getMessage(), 0, failed);
-        }
+        KernelErrors.io("cannot rename " + from, () -> Files.move(from, to));
     }
 }

@@ -75,22 +75,18 @@ public final class NextHopNeighbours {
     /** Releases all of Weir's neighbour entries, and returns their count. A running node recreates those it needs. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
-            int released = 0;
-            for (Map.Entry<NextHop, Entry> neighbour : byHop(table).entrySet()) {
-                if (isOurs(neighbour.getValue())) {
-                    release(table, neighbour.getKey());
-                    released++;
-                }
-            }
-            return released;
+            Map<NextHop, Entry> ours = byHop(table);
+            ours.values().removeIf(entry -> !isOurs(entry));
+            ours.keySet().forEach(hop -> release(table, hop));
+            return ours.size();
         }
     }
 
     private static Map<NextHop, Entry> byHop(Neighbours table) {
         Map<NextHop, Entry> entries = new HashMap<>();
-        table.all()
-                .forEach(entry ->
-                        entries.put(new NextHop(entry.interfaceIndex(), IpAddress.ofBytes(entry.address())), entry));
+        for (Entry entry : table.all()) {
+            entries.put(new NextHop(entry.interfaceIndex(), IpAddress.ofBytes(entry.address())), entry);
+        }
         return entries;
     }
 

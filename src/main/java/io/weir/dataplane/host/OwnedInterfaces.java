@@ -17,23 +17,18 @@ public record OwnedInterfaces(HostRecord record) {
 
     static final String KIND = "interface";
 
-    /**
-     * Claims an interface for this data path.
-     *
-     * @throws DataplaneException if another data path owns the interface
-     */
+    /** Claims an interface for this data path. Throws if another data path owns the interface. */
     public void take(String name, int index) {
         HostRecord.withHostLock(() -> {
-            record.others().stream()
-                    .filter(other -> is(other.find(KIND, name), index))
-                    .findFirst()
-                    .ifPresent(other -> {
-                        throw new DataplaneException(
-                                "interface " + name + " is held by the data path under " + other.pinPath()
-                                        + ": remove it from one of the two configurations, or detach that data path"
-                                        + " (weir detach --pin-path " + other.pinPath() + ")",
-                                Errno.EBUSY);
-                    });
+            for (HostRecord other : record.others()) {
+                if (owns(other, name, index)) {
+                    throw new DataplaneException(
+                            "interface " + name + " is held by the data path under " + other.pinPath()
+                                    + ": remove it from one of the two configurations, or detach that data path"
+                                    + " (weir detach --pin-path " + other.pinPath() + ")",
+                            Errno.EBUSY);
+                }
+            }
             note(name, index);
             return true;
         });
@@ -41,7 +36,7 @@ public record OwnedInterfaces(HostRecord record) {
 
     /** Records an interface to which the data path is already attached. */
     public void note(String name, int index) {
-        if (!is(record.find(KIND, name), index)) {
+        if (!owns(record, name, index)) {
             release(name); // forget any earlier interface that had this name
             record.add(List.of(new HostRecord.Entry(KIND, name, String.valueOf(index))));
         }
@@ -65,7 +60,7 @@ public record OwnedInterfaces(HostRecord record) {
         return present;
     }
 
-    private static boolean is(Optional<HostRecord.Entry> entry, int index) {
-        return entry.filter(held -> held.before().equals(String.valueOf(index))).isPresent();
+    private static boolean owns(HostRecord record, String name, int index) {
+        return record.find(KIND, name).map(HostRecord.Entry::before).equals(Optional.of(String.valueOf(index)));
     }
 }

@@ -21,24 +21,15 @@ import java.util.stream.Stream;
  * The directory in which one data path is pinned. It has subdirectories for the maps (see {@link MapSets}), and the
  * subdirectory {@code links} for the BPF links. Weir refuses to use a directory that contains anything else.
  */
-public final class PinDirectory {
+public record PinDirectory(Path root) {
 
     private static final String LINKS = "links";
 
-    /**
-     * The name of an empty marker directory in {@code links}. The marker exists as long as TC filters are attached. It
-     * is needed on kernels without TCX: they attach TC programs as filters, and a filter cannot be pinned.
-     */
+    /** The marker of {@link #markFilters}, for kernels without TCX. */
     private static final String FILTERS = "tc-filters@clsact";
 
-    private final Path root;
-
-    public PinDirectory(Path root) {
-        this.root = Pins.canonical(root);
-    }
-
-    public Path root() {
-        return root;
+    public PinDirectory {
+        root = Pins.canonical(root);
     }
 
     /** Whether a data path is attached to any interface. Must agree with the check in the script weir-ready. */
@@ -89,24 +80,17 @@ public final class PinDirectory {
                             + " or set :pin-path",
                     0);
         }
-        try {
-            OwnFiles.require(root);
-        } catch (IOException unsafe) {
-            throw new DataplaneException("cannot use the pin path: " + unsafe.getMessage(), 0, unsafe);
-        }
+        KernelErrors.io("cannot use the pin path", () -> OwnFiles.require(root));
     }
 
     /** @throws DataplaneException if the pin path contains anything that Weir does not create */
     void requireOurs() throws IOException {
         for (Path entry : children(root)) {
             String name = name(entry);
-            boolean ours = Files.isDirectory(entry) && (name.equals(LINKS) || MapSets.isSet(entry));
-            if (ours) {
+            if (Files.isDirectory(entry) && (name.equals(LINKS) || MapSets.isSet(entry))) {
                 OwnFiles.close(entry);
                 OwnFiles.require(entry);
-            }
-            // Ignore names with a dot: only the kernel can create them (maps.debug and progs.debug).
-            if (!ours && !name.contains(".")) {
+            } else if (!name.contains(".")) { // only the kernel can create names with a dot, such as maps.debug
                 throw new DataplaneException(
                         "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path",
                         0);
@@ -132,11 +116,7 @@ public final class PinDirectory {
             remove(mark);
             return;
         }
-        try {
-            OwnFiles.directory(mark, "rwx------");
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot create " + mark + ": " + failed.getMessage(), 0, failed);
-        }
+        KernelErrors.io("cannot create " + mark, () -> OwnFiles.directory(mark, "rwx------"));
     }
 
     /** All pinned links by name. Ignores pins with unknown names. */
@@ -166,7 +146,7 @@ public final class PinDirectory {
                 }
             }
         }
-        if (exists() && children(root).isEmpty() && !isMountPoint() && isRemovable()) {
+        if (exists() && children(root).isEmpty() && isRemovable()) {
             remove(root);
         }
         return removed;
@@ -181,22 +161,13 @@ public final class PinDirectory {
         return !Files.isDirectory(pin);
     }
 
-    /** Whether this user may remove the pin directory, which requires write permission on its parent. */
+    /** False for the mount point of the BPF file system, and if this user may not write to the parent directory. */
     private boolean isRemovable() {
         Path parent = root.getParent();
-        return parent != null && Files.isWritable(parent);
+        return parent != null && Pins.isBpfFileSystem(parent) && Files.isWritable(parent);
     }
 
-    /** Whether the pin path is the mount point of the BPF file system, which cannot be removed. */
-    private boolean isMountPoint() {
-        Path parent = root.getParent();
-        return parent == null || !Pins.isBpfFileSystem(parent);
-    }
-
-    /**
-     * Detaches a pinned link and removes its pin, if there is one. If only the pin were removed, the kernel would
-     * detach the program asynchronously, some time later.
-     */
+    /** Detaches a pinned link, if it exists, and unpins it. Unpinning alone would detach only some time later. */
     public static void detachLink(Path link) {
         if (!Files.exists(link)) {
             return;
@@ -213,19 +184,13 @@ public final class PinDirectory {
 
     /** Renames a pin, replacing any pin that already has the new name. */
     public static void rename(Path pin, Path renamed) {
-        try {
-            Files.move(pin, renamed, StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException e) {
-            throw new DataplaneException("cannot rename " + pin + " to " + name(renamed) + ": " + e.getMessage(), 0, e);
-        }
+        KernelErrors.io(
+                "cannot rename " + pin + " to " + name(renamed),
+                () -> Files.move(pin, renamed, StandardCopyOption.ATOMIC_MOVE));
     }
 
     public static void remove(Path path) {
-        try {
-            Files.deleteIfExists(path);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot remove " + path + ": " + failed.getMessage(), 0, failed);
-        }
+        KernelErrors.io("cannot remove " + path, () -> Files.deleteIfExists(path));
     }
 
     public static String name(Path path) {

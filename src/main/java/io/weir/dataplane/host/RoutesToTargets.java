@@ -39,10 +39,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /**
-     * Like {@link #to}, but also returns a route for a target on this host. Translation between IPv4 and IPv6 needs a
-     * source address even for such a target.
-     */
+    /** Like {@link #to}, but includes targets on this host, as translation between IPv4 and IPv6 requires. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));

@@ -60,12 +60,7 @@ public final class StackedDevices {
         return changes;
     }
 
-    /**
-     * Restores the sysctl {@code route_localnet} on keepalived's macvlans. {@code name} is their parent interface.
-     *
-     * <p>Call this before detaching the data path. While the sysctl is on, the kernel accepts packets with 127.0.0.0/8
-     * addresses from the network. Without the data path, nothing would drop spoofed packets with these addresses.
-     */
+    /** Applies {@link Sysctls#closeLocalnet} to keepalived's macvlans on an interface. Call this before detaching. */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)
@@ -79,12 +74,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is a macvlan that keepalived created.
-     *
-     * <p>Weir enables the sysctl {@code route_localnet} on these macvlans, but not on other stacked devices. The sysctl
-     * is safe only if every incoming packet goes through the data path, which drops spoofed loopback addresses. This
-     * holds for keepalived's macvlans, because they are in private mode. In contrast, a bridge also receives packets
-     * from its other ports, and an ordinary macvlan also receives packets from its siblings.
+     * Whether keepalived created this macvlan. Only such devices get {@code route_localnet}: they are in private mode,
+     * so all their packets pass the data path, which drops spoofed loopback addresses. A bridge also receives packets
+     * from its other ports, and an ordinary macvlan from its siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -18,9 +18,10 @@ import java.util.stream.Stream;
 /**
  * Changes the sysctls that the data path needs, and restores them on detach. BPF route lookups need forwarding on each
  * interface, and targets in 127.0.0.0/8 need {@code route_localnet} to be reachable from other hosts. Several Weir
- * instances can share a host: each records the original values, and the last to detach restores them.
+ * instances can share a host: each records the original values, and the last to detach restores them. The
+ * methods return one message for each sysctl that they change.
  */
-public final class Sysctls {
+public record Sysctls(HostRecord record) {
 
     public static final String LOOPBACK = "lo";
 
@@ -40,18 +41,12 @@ public final class Sysctls {
     private static final Path ROOT = root(MOUNTED_ROOT);
 
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
-    private static final int LONGEST = 200_000;
+    private static final int MAX_VALUE_BYTES = 200_000;
 
     /** Matches the paths of all sysctls that Weir may change. */
     private static final Pattern KNOWN =
             Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
-
-    private final HostRecord record;
-
-    public Sysctls(HostRecord record) {
-        this.record = record;
-    }
 
     static Path root(Path mounted) {
         return Files.isDirectory(mounted) ? mounted : OWN_ROOT;
@@ -138,8 +133,8 @@ public final class Sysctls {
     static boolean forwards(String interfaceName) {
         return Stream.of("ipv4", "ipv6")
                 .map(family -> family + "/conf/" + interfaceName + "/forwarding")
-                .allMatch(
-                        path -> !Files.exists(ROOT.resolve(path)) || read(path).equals("1"));
+                .filter(path -> Files.exists(ROOT.resolve(path)))
+                .allMatch(path -> read(path).equals("1"));
     }
 
     /**
@@ -192,17 +187,13 @@ public final class Sysctls {
     }
 
     /** Validates a recorded entry: it must name a sysctl that Weir changes, and hold an integer or a port list. */
-    static boolean isPossible(HostRecord.Entry entry) {
+    static boolean isValid(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
                 : KNOWN.matcher(entry.subject()).matches() && entry.before().matches("-?[0-9]{1,10}");
     }
 
-    /**
-     * Restores the sysctls in the order in which they were changed. Skips those that another Weir instance needs.
-     *
-     * @return one message for each sysctl
-     */
+    /** Restores the sysctls in the order of their changes, except those that another Weir instance needs. */
     public List<String> restore() {
         return restore(_ -> true);
     }
@@ -252,10 +243,7 @@ public final class Sysctls {
         return changed;
     }
 
-    /**
-     * If another Weir instance on this host has recorded a sysctl's original value, copies the value into this
-     * instance's record. Every instance needs the value, because the last one to detach restores it.
-     */
+    /** Copies a sysctl's original value from another instance's record, because this instance may detach last. */
     private void inherit(String path) {
         record.others().stream()
                 .flatMap(other -> other.find(KIND, path).stream())
@@ -275,7 +263,7 @@ public final class Sysctls {
         // Read the whole value in one call, because a sysctl file returns no data on later calls. Files.readString does
         // not work here, because it starts by reading a single byte.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
-            byte[] text = new byte[LONGEST];
+            byte[] text = new byte[MAX_VALUE_BYTES];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
         } catch (IOException failed) {
             throw refused(ROOT, path, failed);

@@ -97,10 +97,8 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     public TargetCounts target(int index) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         byte[] value = map.get(index).toArray(ValueLayout.JAVA_BYTE);
-        return counts(
-                map,
-                value,
-                PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index)));
+        int open = PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index));
+        return counts(map, value, open);
     }
 
     @Override

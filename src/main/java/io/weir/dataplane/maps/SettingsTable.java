@@ -124,16 +124,15 @@ public final class SettingsTable implements AutoCloseable {
         writeTimeouts(parameters.timeouts(), jiffies());
         memory.writeLong(0, NodeAbi.Settings.RANGES.offset(), parameters.ranges());
         RateLimits limits = parameters.limits();
+        HashKey key = parameters.hashKey();
         // Write the rate limits and the hash key before the flags that enable them.
-        memory.writeLong(
-                0, NodeAbi.Settings.HASH_KEY.offset(0), parameters.hashKey().first());
-        memory.writeLong(
-                0, NodeAbi.Settings.HASH_KEY.offset(1), parameters.hashKey().second());
+        memory.writeLong(0, NodeAbi.Settings.HASH_KEY.offset(0), key.first());
+        memory.writeLong(0, NodeAbi.Settings.HASH_KEY.offset(1), key.second());
         int flags = write(SOURCE_LIMIT, limits.perSource())
                 | write(TARGET_LIMIT, limits.perTarget())
                 | (parameters.events() ? NodeAbi.SETTINGS_EVENTS : 0)
                 | (parameters.totals() ? NodeAbi.SETTINGS_TOTALS : 0)
-                | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
+                | (key.equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
                 | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
                 | (parameters.onlyDsr() ? NodeAbi.SETTINGS_ONLY_DSR : 0)
                 | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)

@@ -59,19 +59,14 @@ public record EarlierFlow(
 
     public static final Flow.Totals UNCOUNTED = new Flow.Totals(0, 0, 0, 0);
 
-    /**
-     * Writes the command that inserts this flow into the new flow table.
-     *
-     * @param as the state to give the flow
-     * @param now the current time in jiffies
-     */
-    void write(byte[] command, FlowState as, long now) {
+    /** Writes the command that inserts this flow into the new table in the given state. {@code now} is in jiffies. */
+    void write(byte[] command, FlowState newState, long now) {
         FlowCommandCodec.writeEnds(command, client, vip, target, protocol);
         FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
         FlowOrder.AGE.set(command, Jiffies.elapsed(created, now));
         FlowOrder.IDLE.set(command, Jiffies.elapsed(seen, now));
         FlowOrder.proxy(command, proxy);
-        FlowOrder.STATE.set(command, as.ordinal());
+        FlowOrder.STATE.set(command, newState.ordinal());
         FlowOrder.FLAGS.set(command, flags);
         FlowOrder.ANSWERED.set(command, answered);
         FlowOrder.INDEX.set(command, index);

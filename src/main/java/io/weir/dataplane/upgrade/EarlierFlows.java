@@ -25,11 +25,8 @@ interface EarlierFlows {
     /** Whether this flow is still established in the pre-upgrade maps. Also true if the maps cannot tell. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /**
-     * Returns a flow reader for these maps. Weir versions store flows in different formats. The names of the maps show
-     * which format is in use.
-     */
+    /** Returns a reader for the flow format of these maps, which the names of the maps reveal. */
     static EarlierFlows in(MapSets.Opened source) {
-        return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
+        return source.maps().containsKey(MapShape.FLOWS) ? new RecordedFlows(source) : new PairedFlows(source.maps());
     }
 }

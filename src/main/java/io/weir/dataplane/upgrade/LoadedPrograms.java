@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * The loaded BPF programs and their maps. Maps that an earlier process pinned are reused if their layout and size fit.
@@ -27,7 +28,8 @@ import java.util.Set;
  * @param jiffies the tick rate of the BPF clock
  * @param summary a log line that says which maps were reused and how many flows were copied
  */
-public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffies, String summary)
+public record LoadedPrograms(
+        BpfObjects objects, Attachments attachments, HostRecord record, Jiffies jiffies, String summary)
         implements AutoCloseable {
 
     /**
@@ -36,9 +38,10 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
      * @param listening the names of the client-facing interfaces
      * @param steps called after each step of the {@link Takeover}
      */
-    public record How(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Takeover.Steps steps) {}
+    public record Options(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Consumer<Takeover.Step> steps) {}
 
-    public static LoadedPrograms load(Settings settings, HostRecord record, How how) {
+    public static LoadedPrograms load(Settings settings, Options options) {
+        HostRecord record = new HostRecord(settings.pinPath());
         PinDirectory pins = new PinDirectory(settings.pinPath());
         pins.prepare();
         record.requireHere(pins);
@@ -47,39 +50,43 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
             // A migration of the maps was interrupted. Finish it first, and only then resize the maps if needed.
-            LoadedPrograms finished = load(pins, settings, Set.of(), record, how);
-            if (finished.objects().maps().entrySet().stream()
-                    .noneMatch(map -> hasOtherSize(map.getKey(), map.getValue(), sizes))) {
+            LoadedPrograms finished = load(pins, settings, Set.of(), record, options);
+            if (replaced(finished.objects().maps(), sizes).isEmpty()) {
                 return finished;
             }
             finished.close();
         }
-        return load(pins, settings, replaced(pins, sizes), record, how);
+        Set<String> replaced;
+        try (MapSets.Opened own = pins.sets().openOwn()) {
+            replaced = replaced(own.maps(), sizes);
+        }
+        return load(pins, settings, replaced, record, options);
     }
 
     private static LoadedPrograms load(
-            PinDirectory pins, Settings settings, Set<String> replaced, HostRecord record, How how) {
+            PinDirectory pins, Settings settings, Set<String> replaced, HostRecord record, Options options) {
         Sizes sizes = Sizes.of(settings);
         List<MapSets.Opened> opened = new ArrayList<>();
         try {
-            MapSets.Opened own = pins.sets().own().map(MapSets.Opened::of).orElseGet(MapSets.Opened::none);
+            MapSets.Opened own = pins.sets().openOwn();
             opened.add(own);
             pins.sets().others().forEach(set -> opened.add(MapSets.Opened.of(set)));
             Map<String, BpfMap> adopted = new HashMap<>(own.maps());
             adopted.keySet().removeAll(replaced);
-            BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
+            BpfObjects objects = BpfObjects.begin(options.files(), sizes, adopted);
             try {
                 // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
-                ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::preload);
+                ModeChoice.programs(options.listening(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();
                 }
                 Attachments attachments = new Attachments(
-                        pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
-                try (Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, how)) {
+                        pins, new TcHook(pins, record, options.kind()), new OwnedInterfaces(record), objects);
+                try (Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, options)) {
                     Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
-                    return new LoadedPrograms(objects, attachments, jiffies, takeover.summary(adopted.keySet()));
+                    return new LoadedPrograms(
+                            objects, attachments, record, jiffies, takeover.summary(adopted.keySet()));
                 }
             } catch (RuntimeException failed) {
                 objects.close();
@@ -91,15 +98,13 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
     }
 
     /** Returns the names of the maps that must be replaced because their size has changed. */
-    private static Set<String> replaced(PinDirectory pins, Sizes sizes) {
+    private static Set<String> replaced(Map<String, BpfMap> maps, Sizes sizes) {
         Set<String> replaced = new HashSet<>();
-        Map<String, BpfMap> own = pins.sets().own().map(MapSets::open).orElse(Map.of());
-        own.forEach((name, map) -> {
-            if (hasOtherSize(name, map, sizes)) {
+        maps.forEach((name, map) -> {
+            if (sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent()) {
                 replaced.add(name);
             }
         });
-        own.values().forEach(BpfMap::close);
         if (replaced.contains(MapShape.FLOWS)) {
             // Also replace the maps that depend on the flow table, including the counters. The old and the new flow
             // table are both in use during the migration, so each needs its own counters.
@@ -116,10 +121,6 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                     MapShape.SHADOW_OWNERS));
         }
         return replaced;
-    }
-
-    private static boolean hasOtherSize(String name, BpfMap map, Sizes sizes) {
-        return sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent();
     }
 
     @Override

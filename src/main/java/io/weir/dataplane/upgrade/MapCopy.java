@@ -60,26 +60,22 @@ final class MapCopy {
             return Optional.of(new MapCopy(from, to, keys, values));
         }
         Optional<Btf> types = info.btfId() == 0 ? Optional.empty() : Optional.of(EarlierTypes.of(from));
-        Optional<StructCopy> keys = keyLayout
-                .flatMap(layout -> types.flatMap(btf -> btf.struct(info.keyTypeId()))
-                        .flatMap(before -> StructCopy.exact(before, layout)))
-                .or(() -> info.keySize() == to.info().keySize() && keyLayout.isEmpty()
-                        ? Optional.of(StructCopy.plain(info.keySize()))
-                        : Optional.empty());
-        Optional<StructCopy> values = valueLayout
-                .flatMap(layout -> types.flatMap(btf -> btf.struct(info.valueTypeId()))
-                        .map(before -> StructCopy.of(before, layout, skipped)))
-                .or(() -> info.valueSize() == to.info().valueSize() && valueLayout.isEmpty()
-                        ? Optional.of(StructCopy.plain(info.valueSize()))
-                        : Optional.empty());
+        Optional<StructCopy> keys = keyLayout.isEmpty()
+                ? plainCopy(info.keySize(), to.keySize())
+                : types.flatMap(btf -> btf.struct(info.keyTypeId()))
+                        .flatMap(before -> StructCopy.exact(before, keyLayout.get()));
+        Optional<StructCopy> values = valueLayout.isEmpty()
+                ? plainCopy(info.valueSize(), to.info().valueSize())
+                : types.flatMap(btf -> btf.struct(info.valueTypeId()))
+                        .map(before -> StructCopy.of(before, valueLayout.get(), skipped));
         return keys.flatMap(key -> values.map(value -> new MapCopy(from, to, key, value)));
     }
 
-    /**
-     * Copies all entries in batches, into a map that is not in use yet.
-     *
-     * @return the number of entries that did not fit
-     */
+    private static Optional<StructCopy> plainCopy(int oldSize, int newSize) {
+        return oldSize == newSize ? Optional.of(StructCopy.plain(oldSize)) : Optional.empty();
+    }
+
+    /** Copies all entries into a map that is not in use yet. Returns the number of entries that did not fit. */
     int copyAll() {
         if (isArrayOfWords(from) && isArrayOfWords(to) && values.isPlain(Long.BYTES)) {
             // The Maglev tables have a million entries, which would take long to copy one by one.
@@ -97,7 +93,8 @@ final class MapCopy {
             int[] lost = {0};
             from.forEach((oldKey, oldValue) -> {
                 if (isCopied(oldKey, oldValue)) {
-                    convert(oldKey, oldValue, key(batchKeys, filled[0]), value(batchValues, filled[0]));
+                    keys.copy(oldKey, 0, key(batchKeys, filled[0]), 0, 1);
+                    values.copy(oldValue, from.cpuStride(), value(batchValues, filled[0]), to.cpuStride(), copies);
                     filled[0]++;
                 }
                 if (filled[0] == BATCH) {
@@ -113,10 +110,7 @@ final class MapCopy {
         return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
-    /**
-     * Copies counters into a map that is not in use yet. Does not overwrite the fields that were passed to
-     * {@link #between} as {@code skipped}.
-     */
+    /** Copies counters into a map that is not in use yet. The skipped fields keep their values in that map. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
@@ -148,8 +142,16 @@ final class MapCopy {
         }
         int lost = 0;
         for (int i = 0; i < count; i++) {
-            // Retry one entry at a time. The failed batch may have written some entries; put() counts those as copied.
-            lost += put(key(batchKeys, i), value(batchValues, i)) ? 0 : 1;
+            // Retry one entry at a time. An entry that already exists was written by the failed batch.
+            try {
+                to.update(key(batchKeys, i), value(batchValues, i), to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
+            } catch (KernelException refused) {
+                if (isFull(refused)) {
+                    lost++;
+                } else if (refused.category() != Errno.Category.EXISTS) {
+                    throw refused;
+                }
+            }
         }
         return lost;
     }
@@ -160,33 +162,12 @@ final class MapCopy {
                 || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && oldValue.mismatch(zeros) >= 0);
     }
 
-    private void convert(MemorySegment oldKey, MemorySegment oldValue, MemorySegment key, MemorySegment value) {
-        keys.copy(oldKey, 0, key, 0, 1);
-        values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
-    }
-
     private MemorySegment key(MemorySegment all, int index) {
         return all.asSlice((long) index * to.keySize(), to.keySize());
     }
 
     private MemorySegment value(MemorySegment all, int index) {
         return all.asSlice((long) index * to.valueSize(), to.valueSize());
-    }
-
-    /** Writes one entry to the destination map. Returns false if the entry did not fit. */
-    private boolean put(MemorySegment key, MemorySegment value) {
-        try {
-            to.update(key, value, to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
-            return true;
-        } catch (KernelException refused) {
-            if (refused.category() == Errno.Category.EXISTS) {
-                return true;
-            }
-            if (isFull(refused)) {
-                return false;
-            }
-            throw refused;
-        }
     }
 
     private static boolean isFull(KernelException refused) {

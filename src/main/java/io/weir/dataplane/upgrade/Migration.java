@@ -114,11 +114,7 @@ final class Migration {
     private int lost;
     private int moved;
 
-    /**
-     * @param source the old maps; a map that the new programs reuse is not copied
-     * @param objects the new programs
-     * @param commands sends commands to the new programs
-     */
+    /** Prepares a copy from the old maps to those of {@code objects}. Maps that both share are not copied. */
     Migration(MapSets.Opened source, BpfObjects objects, FlowCommands commands) {
         Map<String, BpfMap> before = source.maps();
         this.commands = commands;
@@ -157,7 +153,8 @@ final class Migration {
 
     /** Copies the flows to the new table. A flow that is already there is copied only if its state is outdated. */
     void copyFlows() {
-        adopt(flow -> !isForgotten(flow));
+        // Skip ended flows, except those that an operator deleted: the new data path must keep rejecting their packets.
+        adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
     /** Copies the counters to the new maps. Call this before any BPF program starts to use the new maps. */
@@ -167,14 +164,6 @@ final class Migration {
                 copy.copyCounts();
             }
         });
-    }
-
-    /**
-     * Whether a flow has ended and need not be copied. A flow that an operator has deleted must still be copied, so
-     * that the new data path keeps rejecting its packets.
-     */
-    private static boolean isForgotten(EarlierFlow flow) {
-        return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;
     }
 
     /**
@@ -197,11 +186,12 @@ final class Migration {
         LongSupplier clock = clock();
         FlowCommands.Batch<EarlierFlow> batch = commands.batch(
                 (flow, command) -> flow.write(command, flow.state(), clock.getAsLong()), (flow, result) -> {
-                    moved += result == FlowCommandAbi.ORDER_DONE ? 1 : 0;
-                    lost += result == FlowCommandAbi.ORDER_REFUSED
-                                    && !flow.state().isHalfOpen()
-                            ? 1
-                            : 0;
+                    if (result == FlowCommandAbi.ORDER_DONE) {
+                        moved++;
+                    } else if (result == FlowCommandAbi.ORDER_REFUSED
+                            && !flow.state().isHalfOpen()) {
+                        lost++;
+                    }
                 });
         flows.each(flow -> {
             if (wanted.test(flow)) {
@@ -211,10 +201,7 @@ final class Migration {
         batch.run();
     }
 
-    /**
-     * Returns a supplier of the current time in jiffies. Writing a flow requires the current time. Copying all flows
-     * takes seconds, so a time that was read once at the start would become outdated.
-     */
+    /** Returns a running clock in jiffies. One reading would become outdated, because a copy takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();

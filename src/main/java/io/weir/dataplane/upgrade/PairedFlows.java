@@ -61,11 +61,9 @@ final class PairedFlows implements EarlierFlows {
     public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
         IpAddress.Family family = client.address().family();
         BpfMap table = maps.get(table(family));
-        if (table == null) {
-            return true;
-        }
-        return lookups.computeIfAbsent(family, first -> new Entries(first, table, Arena.ofAuto()))
-                .lookup(client, vip, protocol);
+        return table == null
+                || lookups.computeIfAbsent(family, _ -> new Entries(family, table, Arena.ofAuto()))
+                        .lookup(client, vip, protocol);
     }
 
     private static String table(IpAddress.Family family) {
@@ -170,10 +168,7 @@ final class PairedFlows implements EarlierFlows {
 
         private long[] count(Flow.Peer source, Flow.Peer destination, int protocol) {
             writeKey(source, destination, protocol);
-            boolean found = totals.filter(map -> map.lookup(key, counted)).isPresent();
-            return found
-                    ? new long[] {counted.get(ValueLayout.JAVA_LONG, 0), counted.get(ValueLayout.JAVA_LONG, 8)}
-                    : new long[2];
+            return totals.orElseThrow().lookup(key, counted) ? counted.toArray(ValueLayout.JAVA_LONG) : new long[2];
         }
     }
 

@@ -1,5 +1,6 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Layout;
@@ -14,10 +15,13 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -36,14 +40,10 @@ final class RecordedFlows implements EarlierFlows {
     private final Map<String, BpfMap> maps;
     private final boolean hasCurrentLayout;
 
-    private RecordedFlows(Map<String, BpfMap> maps, Layout record) {
-        this.maps = maps;
-        this.hasCurrentLayout = isCurrentLayout(record);
-    }
-
     /** @throws DataplaneException if the record layout is unknown to this version */
-    static RecordedFlows in(MapSets.Opened source) {
-        BpfMap table = Objects.requireNonNull(source.maps().get(MapShape.FLOWS));
+    RecordedFlows(MapSets.Opened source) {
+        this.maps = source.maps();
+        BpfMap table = map(MapShape.FLOWS);
         Layout storedLayout =
                 source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
         if (!isKnown(storedLayout) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
@@ -52,7 +52,7 @@ final class RecordedFlows implements EarlierFlows {
                             + " start that version, or end all connections (weir detach)",
                     0);
         }
-        return new RecordedFlows(source.maps(), storedLayout);
+        this.hasCurrentLayout = isCurrentLayout(storedLayout);
     }
 
     static boolean isKnown(Layout record) {
@@ -67,12 +67,9 @@ final class RecordedFlows implements EarlierFlows {
      * {@code probes}. They are accepted too, because an upgrade does not read that field.
      */
     private static boolean isCurrentLayout(Layout record) {
-        Layout current = FlowAbi.Flow.LAYOUT;
-        return record.equals(current)
-                || record.fields()
-                        .equals(current.fields().stream()
-                                .filter(field -> !field.name().equals("probes"))
-                                .toList());
+        List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
+        thirdRelease.removeIf(field -> field.name().equals("probes"));
+        return record.equals(FlowAbi.Flow.LAYOUT) || record.fields().equals(thirdRelease);
     }
 
     private BpfMap map(String name) {
@@ -118,12 +115,9 @@ final class RecordedFlows implements EarlierFlows {
     @Override
     public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
         try (Arena arena = Arena.ofConfined()) {
+            Predicate<StoredFlow> isConfirmed = stored -> stored.state().isConfirmed();
             return new FlowLookup(this::map, arena)
-                    .find(
-                            client,
-                            vip,
-                            Protocol.ofNumber(protocol),
-                            stored -> stored.state().isConfirmed())
+                    .find(client, vip, Protocol.ofNumber(protocol), isConfirmed)
                     .isPresent();
         }
     }

@@ -11,15 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Converts a struct from an earlier ABI to the current ABI. Fields are matched by name, and new fields are zero. */
-final class StructCopy {
+record StructCopy(List<Piece> pieces) {
 
-    private record Piece(long from, long to, long bytes) {}
-
-    private final List<Piece> pieces;
-
-    private StructCopy(List<Piece> pieces) {
-        this.pieces = pieces;
-    }
+    record Piece(long from, long to, long bytes) {}
 
     static StructCopy plain(int bytes) {
         return new StructCopy(List.of(new Piece(0, 0, bytes)));
@@ -41,10 +35,8 @@ final class StructCopy {
     }
 
     /**
-     * Creates a copier for the fields that have the same name in both layouts. If an array's length changed, the common
-     * elements are copied. If a number's width changed, its low bytes are copied.
-     *
-     * @param skipped the names of the fields that are not copied
+     * Creates a copier for the fields that have the same name in both layouts and are not skipped. If an array's length
+     * changed, the common elements are copied. If a number's width changed, its low bytes are copied.
      */
     static StructCopy of(Btf.Struct before, Layout layout, Set<String> skipped) {
         List<Piece> pieces = new ArrayList<>();
@@ -84,8 +76,7 @@ final class StructCopy {
                         .isPresent());
         boolean oldMatches = before.fields().stream()
                 .filter(old -> !old.name().startsWith("pad"))
-                .allMatch(old ->
-                        layout.fields().stream().anyMatch(field -> field.name().equals(old.name())));
+                .allMatch(old -> layout.find(old.name()).isPresent());
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -61,10 +62,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /**
-     * Flows are copied in two passes. The second pass copies the flows that were established since the first pass. It
-     * looks back this many extra seconds, because the BPF clock lags.
-     */
+    /** The second pass of a {@link Migration} looks back this many extra seconds, because the BPF clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -77,7 +75,7 @@ public final class Takeover implements AutoCloseable {
     private final Sizes sizes;
     private final Attachments attachments;
     private final Set<String> listening;
-    private final Steps steps;
+    private final Consumer<Step> steps;
     private final List<Migration> migrations = new ArrayList<>();
 
     public enum Step {
@@ -92,21 +90,13 @@ public final class Takeover implements AutoCloseable {
         TIDIED
     }
 
-    /** A callback that runs after each step of the takeover. */
-    public interface Steps {
-
-        Steps UNWATCHED = step -> {};
-
-        void after(Step step);
-    }
-
-    Takeover(MapSets sets, BpfObjects objects, Sizes sizes, Attachments attachments, LoadedPrograms.How how) {
+    Takeover(MapSets sets, BpfObjects objects, Sizes sizes, Attachments attachments, LoadedPrograms.Options options) {
         this.sets = sets;
         this.objects = objects;
         this.sizes = sizes;
         this.attachments = attachments;
-        this.listening = how.listening();
-        this.steps = how.steps();
+        this.listening = options.listening();
+        this.steps = options.steps();
         this.commands = new FlowCommands(objects);
         this.settings = new SettingsTable(objects.map(MapShape.SETTINGS));
     }
@@ -117,8 +107,7 @@ public final class Takeover implements AutoCloseable {
      * @param own the pinned maps whose layouts match this build; may be empty
      * @param adopted the names of those maps in {@code own} that the new programs use as they are, without a copy
      * @param others the maps that another version or an interrupted upgrade has left, and that may hold flows
-     * @return the kernel's tick rate (HZ), which is determined here because the new programs need their timeouts in
-     *     ticks
+     * @return the kernel's tick rate, which the new programs need for their timeouts
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
 
@@ -143,7 +132,7 @@ public final class Takeover implements AutoCloseable {
         }
         if (isNew) {
             sets.make(objects.maps());
-            steps.after(Step.MADE);
+            steps.accept(Step.MADE);
         }
         long since = now() - (long) OVERLAP_SECONDS * jiffies.hz();
         pauseExpiry(sources, jiffies);
@@ -154,27 +143,27 @@ public final class Takeover implements AutoCloseable {
         begin(jiffies);
         pauseExpiry(sources, jiffies);
         if (isNew) {
-            steps.after(Step.COPIED);
+            steps.accept(Step.COPIED);
             sets.markComplete();
-            steps.after(Step.ANNOUNCED);
+            steps.accept(Step.ANNOUNCED);
         }
         long switched = now();
-        attachments.replacePrograms(listening, () -> steps.after(Step.REPLACED));
+        attachments.replacePrograms(listening, () -> steps.accept(Step.REPLACED));
         objects.startExpiry();
-        steps.after(Step.EXPIRY);
+        steps.accept(Step.EXPIRY);
         pauseExpiry(sources, jiffies);
         migrations.forEach(migration -> migration.complete(since));
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));
         pauseExpiry(sources, jiffies);
         sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
-        steps.after(Step.COMPLETED);
+        steps.accept(Step.COMPLETED);
         sets.retireOthers();
-        steps.after(Step.RETIRED);
+        steps.accept(Step.RETIRED);
         settings.resumeExpiry();
         sets.activate();
-        steps.after(Step.ENFORCED);
+        steps.accept(Step.ENFORCED);
         sets.tidy();
-        steps.after(Step.TIDIED);
+        steps.accept(Step.TIDIED);
         return jiffies;
     }
 
@@ -287,12 +276,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the remaining flows fit into a smaller table. The expiry timer frees
-     * such flows early only when the table is at least half full. So this method temporarily sets the high watermark to
-     * 0, which makes the table look full.
-     *
-     * <p>Returns as soon as at most {@code room} flows are left, the whole table was scanned, or 20 seconds have
-     * passed.
+     * Frees deleted and timed-out flows, so that the rest fit into a smaller table. The expiry timer frees them early
+     * only if the table is at least half full, which a high watermark of 0 simulates. Returns as soon as at most {@code
+     * room} flows are left, the whole table was scanned, or 20 seconds have passed.
      */
     private static void evictSilentFlows(Map<String, BpfMap> maps, int room) {
         Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
@@ -328,9 +314,8 @@ public final class Takeover implements AutoCloseable {
             long now = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portSets() : 0;
             long full = now;
             for (BpfMap map : objects.maps().values()) {
-                long buckets = isHash(map)
-                        ? (long) BUCKET_BYTES * powerOfTwo(map.info().maxEntries())
-                        : 0;
+                long buckets =
+                        isHash(map) ? BUCKET_BYTES * powerOfTwo(map.info().maxEntries()) : 0;
                 boolean preallocated = (map.info().flags() & MapInfo.NO_PREALLOC) == 0;
                 long element =
                         preallocated || !isHash(map) ? elementBytes(map) : allocated(elementBytes(map) + LIST_BYTES);
@@ -361,10 +346,8 @@ public final class Takeover implements AutoCloseable {
         }
 
         private static boolean isHash(BpfMap map) {
-            return switch (map.info().type()) {
-                case MapInfo.HASH, MapInfo.PERCPU_HASH, MapInfo.LRU_HASH -> true;
-                default -> false;
-            };
+            int type = map.info().type();
+            return type == MapInfo.HASH || type == MapInfo.PERCPU_HASH || type == MapInfo.LRU_HASH;
         }
 
         private static long powerOfTwo(int entries) {

@@ -19,8 +19,7 @@ public final class ShadowTables {
         return new ShadowTable(
                 objects,
                 commands,
-                new Jiffies(hz),
-                new ProxyNames(proxyNames),
+                new FlowCommandCodec(new Jiffies(hz), new ProxyNames(proxyNames)),
                 new SourceTable(objects::map),
                 () -> {});
     }
