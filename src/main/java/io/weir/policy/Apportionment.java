@@ -33,8 +33,7 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // The largest remainders get the leftover units, one each. There are never more leftover units than nonzero
-        // remainders. A zero weight has the remainder 0, so it never gets a unit.
+        // There are never more leftover units than nonzero remainders, so a zero weight never gets a unit.
         if (left > 0) {
             addLeftover(shares, remainders, left);
         }

@@ -21,11 +21,15 @@ public record Backups(int minTargets, UseBackups use) {
     /** @param position the target's position in the group; targets resolved from one host name share a position */
     public record Member(Candidate candidate, UnhealthyOrigin doubt, boolean isBackup, int position) {
         private int rank() {
-            return candidate.has(Cause.FAILED_OVER) ? REPLACED + (isBackup ? 1 : 0) : isBackup ? BACKUP : ORDINARY;
+            return (isBackup ? BACKUP : PRIMARY) + (candidate.has(Cause.FAILED_OVER) ? REPLACED : 0);
         }
 
         private Candidate admitted() {
             return candidate.without(Cause.FAILED_OVER);
+        }
+
+        private Candidate standingBy() {
+            return rank() == BACKUP ? candidate.excluded(Exclusion.BACKUP) : candidate;
         }
 
         /**
@@ -38,20 +42,18 @@ public record Backups(int minTargets, UseBackups use) {
         }
     }
 
-    private static final int ORDINARY = 0;
+    private static final int PRIMARY = 0;
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
     /** Returns the group's targets, and marks each backup as excluded unless it is needed. */
     public List<Candidate> applied(List<Member> members) {
-        if (members.stream().allMatch(member -> member.rank() == ORDINARY)) {
+        if (members.stream().allMatch(member -> member.rank() == PRIMARY)) {
             return members.stream().map(Member::candidate).toList();
         }
         Predicate<Member> isActivated = activated(members);
         return members.stream()
-                .map(member -> isActivated.test(member)
-                        ? member.admitted()
-                        : member.rank() == BACKUP ? member.candidate().excluded(Exclusion.BACKUP) : member.candidate())
+                .map(member -> isActivated.test(member) ? member.admitted() : member.standingBy())
                 .toList();
     }
 
@@ -61,16 +63,16 @@ public record Backups(int minTargets, UseBackups use) {
      * and disabled targets are never selected.
      */
     private Predicate<Member> activated(List<Member> members) {
-        long ordinary = members.stream()
-                .filter(member -> member.rank() == ORDINARY && member.canServe())
+        long primaries = members.stream()
+                .filter(member -> member.rank() == PRIMARY && member.canServe())
                 .count();
         Predicate<Member> isUsable = members.stream().anyMatch(Member::canServe)
-                ? member -> member.rank() != ORDINARY && member.canServe()
+                ? member -> member.rank() != PRIMARY && member.canServe()
                 : member -> !member.admitted().isFirmlyOut();
         Optional<Member> first = members.stream()
                 .filter(isUsable)
                 .min(Comparator.comparing(Member::rank).thenComparing(Member::position));
-        if (ordinary >= minTargets || first.isEmpty()) {
+        if (primaries >= minTargets || first.isEmpty()) {
             return _ -> false;
         }
         boolean isAlone = first.get().isBackup() && use == UseBackups.FIRST;

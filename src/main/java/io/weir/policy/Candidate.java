@@ -56,16 +56,15 @@ public record Candidate(
     }
 
     public Candidate excluded(Exclusion more) {
-        List<Exclusion> all =
-                Stream.concat(exclusions.stream(), Stream.of(more)).toList();
-        return new Candidate(weight, among, all, halfOpenShare, recoveryPercent, connectionsFactor);
+        return withExclusions(Stream.concat(exclusions.stream(), Stream.of(more)));
     }
 
     Candidate without(Cause cause) {
-        List<Exclusion> rest = exclusions.stream()
-                .filter(exclusion -> exclusion.cause() != cause)
-                .toList();
-        return new Candidate(weight, among, rest, halfOpenShare, recoveryPercent, connectionsFactor);
+        return withExclusions(exclusions.stream().filter(exclusion -> exclusion.cause() != cause));
+    }
+
+    private Candidate withExclusions(Stream<Exclusion> other) {
+        return new Candidate(weight, among, other.toList(), halfOpenShare, recoveryPercent, connectionsFactor);
     }
 
     public Candidate halfOpen(double share) {

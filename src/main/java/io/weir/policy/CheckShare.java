@@ -19,9 +19,9 @@ public final class CheckShare {
 
     /** Returns the {@code count} nodes that check the target, or all nodes if there are fewer. */
     public static Set<NodeId> checkers(ProxyTarget target, Collection<NodeId> nodes, int count) {
-        long print = Fnv1a.hash(target.proxy() + " " + target.endpoint());
+        long hash = Fnv1a.hash(target.proxy() + " " + target.endpoint());
         return nodes.stream()
-                .sorted(Comparator.<NodeId>comparingLong(node -> Fnv1a.mix(print ^ Fnv1a.mix(Fnv1a.hash(node.name()))))
+                .sorted(Comparator.<NodeId>comparingLong(node -> Fnv1a.mix(hash ^ Fnv1a.mix(Fnv1a.hash(node.name()))))
                         .reversed()
                         .thenComparing(Comparator.naturalOrder()))
                 .limit(count)

@@ -53,7 +53,6 @@ public sealed interface Circuit {
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
      * @param usual the target's normal load: how many connections the sliding window held when the circuit opened
-     * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
@@ -82,66 +81,58 @@ public sealed interface Circuit {
     default Transition<Circuit> on(Event event, CircuitBreaker breaker, long now) {
         return switch (event) {
             case Event.Counted counted -> onCounted(counted.sample(), breaker, now);
-            case Event.ForceOpen() -> onForceOpen(now);
+            case Event.ForceOpen() ->
+                isHeld()
+                        ? Transition.refused(this, "the operator has already opened the circuit")
+                        : open(true, "opened by the operator", now);
             case Event.ForceClose() ->
                 this instanceof Closed
                         ? Transition.refused(this, "the circuit is already closed")
                         : Transition.to(CLOSED, "closed by the operator");
             case Event.Reset() ->
                 this instanceof Closed ? Transition.stayed(CLOSED) : Transition.to(CLOSED, "reset by the operator");
-            case Event.PeerOpened opened -> onPeerOpened(opened, breaker, now);
+            case Event.PeerOpened(boolean held, String why) ->
+                breaker.enabled() || held ? open(held, why, now) : Transition.stayed(this);
             case Event.PeerClosed(NodeId node) ->
                 this instanceof Closed ? Transition.stayed(this) : Transition.to(CLOSED, "closed by " + node);
         };
     }
 
-    private Transition<Circuit> onForceOpen(long now) {
-        String why = "opened by the operator";
-        return switch (this) {
-            case Closed closed ->
-                Transition.to(new Open(now, true, closed.window.total().concluded(), why), why);
-            case Open open when open.held -> Transition.refused(open, "the operator has already opened the circuit");
-            case Open open -> Transition.to(new Open(open.since, true, open.usual, why), why);
-            case HalfOpen halfOpen -> Transition.to(new Open(now, true, halfOpen.usual, why), why);
-        };
+    private boolean isHeld() {
+        return this instanceof Open open && open.held;
     }
 
-    private Transition<Circuit> onPeerOpened(Event.PeerOpened opened, CircuitBreaker breaker, long now) {
-        if (!breaker.enabled() && !opened.held) {
-            return Transition.stayed(this);
-        }
+    private Transition<Circuit> open(boolean held, String why, long now) {
         return switch (this) {
-            case Closed closed ->
-                Transition.to(new Open(now, opened.held, closed.window.total().concluded(), opened.why), opened.why);
-            case Open open
-            when opened.held && !open.held ->
-                Transition.to(new Open(open.since, true, open.usual, opened.why), opened.why);
+            case Closed(ErrorWindow window) ->
+                Transition.to(new Open(now, held, window.total().concluded(), why), why);
+            case Open open when held && !open.held -> Transition.to(new Open(open.since, true, open.usual, why), why);
             case Open open -> Transition.stayed(open);
-            case HalfOpen halfOpen -> Transition.to(new Open(now, opened.held, halfOpen.usual, opened.why), opened.why);
+            case HalfOpen halfOpen -> Transition.to(new Open(now, held, halfOpen.usual, why), why);
         };
     }
 
     private Transition<Circuit> onCounted(Sample sample, CircuitBreaker breaker, long now) {
-        boolean held = this instanceof Open open && open.held;
-        if (!breaker.enabled() && !held) {
+        if (!breaker.enabled() && !isHeld()) {
             return this instanceof Closed
                     ? Transition.stayed(CLOSED)
                     : Transition.to(CLOSED, "the circuit breaker was switched off");
         }
+        long resetMs = breaker.resetTimeout().toMillis();
         return switch (this) {
-            case Closed closed -> counted(closed.window, sample, breaker, now);
-            case Open open
-            when held || now < open.since + breaker.resetTimeout().toMillis() -> Transition.stayed(open);
+            case Closed closed -> evaluateWindow(closed.window, sample, breaker, now);
+            case Open open when open.held || now < open.since + resetMs -> Transition.stayed(open);
             case Open open ->
                 Transition.to(
                         new HalfOpen(Trial.start(open.usual, breaker.halfOpenRequests(), now), open.usual),
-                        "on trial after " + breaker.resetTimeout().toMillis() + " ms");
+                        "on trial after " + resetMs + " ms");
             case HalfOpen halfOpen ->
-                tried(halfOpen.trial.plus(sample, breaker.halfOpenRequests(), now), halfOpen.usual, breaker, now);
+                onTrial(halfOpen.trial.plus(sample, breaker.halfOpenRequests(), now), halfOpen.usual, breaker, now);
         };
     }
 
-    private static Transition<Circuit> counted(ErrorWindow before, Sample sample, CircuitBreaker breaker, long now) {
+    private static Transition<Circuit> evaluateWindow(
+            ErrorWindow before, Sample sample, CircuitBreaker breaker, long now) {
         ErrorWindow window = before.plus(sample, breaker.window(), now);
         Sample total = window.total();
         boolean rateCounts = total.concluded() >= breaker.minRequests();
@@ -156,49 +147,28 @@ public sealed interface Circuit {
         return Transition.to(new Open(now, false, total.concluded(), why), why);
     }
 
-    private static Transition<Circuit> tried(Trial trial, long usual, CircuitBreaker breaker, long now) {
+    private Transition<Circuit> onTrial(Trial trial, long usual, CircuitBreaker breaker, long now) {
+        long resetMs = breaker.resetTimeout().toMillis();
         if (trial.seen().errors() > 0) {
-            String why = Plural.of(trial.seen().errors(), "error") + " on trial";
-            return Transition.to(new Open(now, false, usual, why), why);
+            return open(false, Plural.of(trial.seen().errors(), "error") + " on trial", now);
         }
-        if (isDue(plus(trial.passedAt(), SETTLE_MS), now)) {
+        if (hasElapsed(trial.passedAt(), SETTLE_MS, now)) {
             return Transition.to(CLOSED, "its trial connections succeeded");
         }
-        if (trial.passedAt().isEmpty() && isDue(verdictAt(trial, breaker), now)) {
-            String why = "its trial connections timed out without a result";
-            return Transition.to(new Open(now, false, usual, why), why);
+        if (trial.passedAt().isEmpty() && hasElapsed(trial.filledAt(), Math.max(SHORTEST_VERDICT_MS, resetMs), now)) {
+            return open(false, "its trial connections timed out without a result", now);
         }
-        if (isDue(quietAt(trial, breaker), now)) {
+        if (trial.filledAt().isEmpty() && !trial.isOutstanding() && now >= trial.fullAt(stepMs(breaker)) + resetMs) {
             return Transition.to(CLOSED, "no trial connection failed");
         }
         return Transition.stayed(new HalfOpen(trial, usual));
     }
 
-    private static boolean isDue(OptionalLong at, long now) {
-        return at.isPresent() && now >= at.getAsLong();
+    private static boolean hasElapsed(OptionalLong since, long delayMs, long now) {
+        return since.isPresent() && now >= since.getAsLong() + delayMs;
     }
 
-    private static OptionalLong verdictAt(Trial trial, CircuitBreaker breaker) {
-        return plus(
-                trial.filledAt(),
-                Math.max(SHORTEST_VERDICT_MS, breaker.resetTimeout().toMillis()));
-    }
-
-    private static OptionalLong quietAt(Trial trial, CircuitBreaker breaker) {
-        return trial.filledAt().isPresent() || trial.isOutstanding()
-                ? OptionalLong.empty()
-                : OptionalLong.of(
-                        trial.fullAt(stepMs(breaker)) + breaker.resetTimeout().toMillis());
-    }
-
-    private static OptionalLong plus(OptionalLong at, long more) {
-        return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
-    }
-
-    /**
-     * While the circuit is half open, the target's weight doubles at this interval. The minimum is 1 s, because the
-     * connection counts are sampled once a second.
-     */
+    /** A half-open target's weight doubles at this interval. The minimum is the sampling interval of 1 s. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -132,31 +132,30 @@ public sealed interface Drain {
     }
 
     private Transition<Drain> onCounted(Course counted, long now) {
-        return switch (this) {
-            case Draining draining
-            when counted.current() == 0 && counted.uncounted().isEmpty() ->
-                Transition.to(new Completed(counted, now), "all connections have ended");
-            case Draining draining
-            when now >= counted.deadline() && !isFailover() ->
-                Transition.to(
-                        new TimedOut(counted, now),
-                        Plural.of(counted.current(), "connection was", "connections were") + " left after "
-                                + counted.timeout().toMillis() + " ms");
-            case Draining draining -> Transition.stayed(new Draining(counted));
-            case Completed completed -> Transition.stayed(new Completed(counted, completed.at()));
-            case TimedOut timedOut -> Transition.stayed(new TimedOut(counted, timedOut.at()));
-            case Cancelled cancelled -> Transition.stayed(cancelled);
-        };
+        if (this instanceof Draining
+                && counted.current() == 0
+                && counted.uncounted().isEmpty()) {
+            return Transition.to(new Completed(counted, now), "all connections have ended");
+        }
+        if (now >= nextChange().orElse(Long.MAX_VALUE)) {
+            String left = Plural.of(counted.current(), "connection was", "connections were") + " left after ";
+            return Transition.to(
+                    new TimedOut(counted, now), left + counted.timeout().toMillis() + " ms");
+        }
+        return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }
 
     /** Adds a peer's connections to the drain's initial count, if the peer first reports after the drain has begun. */
     default Drain joined(long connections) {
-        Course more = course().joined(connections);
+        return withCourse(course().joined(connections));
+    }
+
+    private Drain withCourse(Course course) {
         return switch (this) {
-            case Draining _ -> new Draining(more);
-            case Completed completed -> new Completed(more, completed.at());
-            case TimedOut timedOut -> new TimedOut(more, timedOut.at());
-            case Cancelled cancelled -> new Cancelled(more, cancelled.at());
+            case Draining _ -> new Draining(course);
+            case Completed completed -> new Completed(course, completed.at());
+            case TimedOut timedOut -> new TimedOut(course, timedOut.at());
+            case Cancelled cancelled -> new Cancelled(course, cancelled.at());
         };
     }
 

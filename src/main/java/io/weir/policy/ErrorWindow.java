@@ -1,8 +1,8 @@
 package io.weir.policy;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** A circuit breaker's error statistics over a sliding time window, kept in about ten time buckets. */
 public record ErrorWindow(List<Bucket> buckets) {
@@ -19,21 +19,14 @@ public record ErrorWindow(List<Bucket> buckets) {
 
     /** Adds a sample, and removes the buckets that are older than the window. */
     ErrorWindow plus(Sample sample, Duration length, long now) {
-        List<Bucket> kept = buckets.stream()
-                .filter(bucket -> bucket.start() > now - length.toMillis())
-                .toList();
-        if (sample.equals(Sample.NONE)) {
-            return new ErrorWindow(kept);
+        List<Bucket> kept = new ArrayList<>(buckets);
+        kept.removeIf(bucket -> bucket.start() <= now - length.toMillis());
+        if (!sample.equals(Sample.NONE)) {
+            boolean startsBucket = kept.isEmpty() || now - kept.getLast().start() >= length.toMillis() / BUCKETS;
+            Bucket last = startsBucket ? new Bucket(now, Sample.NONE) : kept.removeLast();
+            kept.add(new Bucket(last.start(), last.sample().plus(sample)));
         }
-        long span = length.toMillis() / BUCKETS;
-        if (kept.isEmpty() || now - kept.getLast().start() >= span) {
-            return new ErrorWindow(Stream.concat(kept.stream(), Stream.of(new Bucket(now, sample)))
-                    .toList());
-        }
-        Bucket last = kept.getLast();
-        Bucket fuller = new Bucket(last.start(), last.sample().plus(sample));
-        return new ErrorWindow(Stream.concat(kept.stream().limit(kept.size() - 1L), Stream.of(fuller))
-                .toList());
+        return new ErrorWindow(kept);
     }
 
     public Sample total() {

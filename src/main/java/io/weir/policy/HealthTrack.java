@@ -16,7 +16,6 @@ import java.util.OptionalLong;
  * A success resets the failure count, and a failure resets the success count. A target without a check (type NONE) is
  * always HEALTHY.
  *
- * @param check the check's settings, with the thresholds
  * @param successes the number of successes since the last failure
  * @param failures the number of failures since the last success
  * @param since when a check last changed the status; empty if no check has changed it yet
@@ -39,16 +38,16 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         if (check.type() == HealthCheck.Type.NONE) {
             return this;
         }
-        int good = success ? Math.addExact(successes, 1) : 0;
+        int successCount = success ? Math.addExact(successes, 1) : 0;
         int failureCount = success ? 0 : Math.addExact(failures, 1);
         boolean isFirst = status == Status.UNKNOWN;
-        if (status != Status.HEALTHY && good >= (isFirst ? 1 : check.healthyThreshold())) {
-            return new HealthTrack(check, Status.HEALTHY, good, failureCount, OptionalLong.of(now));
+        if (status != Status.HEALTHY && successCount >= (isFirst ? 1 : check.healthyThreshold())) {
+            return new HealthTrack(check, Status.HEALTHY, successCount, failureCount, OptionalLong.of(now));
         }
         if (status != Status.UNHEALTHY && failureCount >= (isFirst ? 1 : check.unhealthyThreshold())) {
-            return new HealthTrack(check, Status.UNHEALTHY, good, failureCount, OptionalLong.of(now));
+            return new HealthTrack(check, Status.UNHEALTHY, successCount, failureCount, OptionalLong.of(now));
         }
-        return new HealthTrack(check, status, good, failureCount, since);
+        return new HealthTrack(check, status, successCount, failureCount, since);
     }
 
     /** Applies new check settings. Enabling or disabling the check resets the status; other changes keep it. */

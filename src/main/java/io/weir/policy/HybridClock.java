@@ -38,10 +38,8 @@ public record HybridClock(HybridTime time) {
     }
 
     /**
-     * Returns a timestamp for overwriting a value. Normally this is the clock's time. If that time is not later than
-     * {@code known}, returns the timestamp just after {@code known}.
-     *
-     * @param known the timestamp of the old value, if there is one
+     * Returns a timestamp for overwriting a value whose timestamp is {@code known}. The result is the clock's time, or
+     * the timestamp just after {@code known} if the clock is not later.
      */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)

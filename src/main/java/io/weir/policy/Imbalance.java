@@ -2,6 +2,7 @@
 package io.weir.policy;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,10 +15,7 @@ import java.util.stream.IntStream;
  */
 public record Imbalance(List<Load> loads, int absent) {
 
-    /**
-     * The tolerated imbalance. Hashing alone causes an imbalance of a few percent, which does not justify resetting
-     * connections.
-     */
+    /** The tolerated imbalance. Hashing alone causes a few percent, which does not justify resetting connections. */
     public static final int TOLERANCE_PERCENT = 5;
 
     /**
@@ -33,13 +31,11 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Sort the busiest targets first. If the connections do not divide evenly, earlier targets get the larger
-        // share. For example, two equal targets with 7 and 2 connections get 5 and 4, which needs 2 resets instead of
-        // 3.
-        List<Integer> unlimited = new ArrayList<>(IntStream.range(0, shares.length)
-                .boxed()
-                .sorted(Comparator.comparing(i -> -loads.get(i).open()))
-                .toList());
+        // Sort the busiest targets first, so that they get the larger share if the connections do not divide evenly.
+        // Two equal targets with 7 and 2 connections then get 5 and 4, which needs 2 resets instead of 3.
+        List<Integer> unlimited =
+                new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
+        unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
         for (int before = 0; !unlimited.isEmpty() && unlimited.size() != before; ) {
             before = unlimited.size();
             int[] parts = Apportionment.of(
@@ -59,16 +55,12 @@ public record Imbalance(List<Load> loads, int absent) {
 
     /** How many connections each target has above its share. The number is negative if the target has too few. */
     public int[] surplus() {
-        int[] shares = shares();
-        return IntStream.range(0, shares.length)
-                .map(i -> loads.get(i).open() - shares[i])
-                .toArray();
+        int[] surplus = shares();
+        Arrays.setAll(surplus, i -> loads.get(i).open() - surplus[i]);
+        return surplus;
     }
 
-    /**
-     * Whether every target has about as many connections as it should. The allowed difference is {@code percent}
-     * percent of the target's share, but at least one connection.
-     */
+    /** Whether every target is within {@code percent} percent of its share, or within one connection. */
     public boolean isWithin(int percent) {
         int[] shares = shares();
         return IntStream.range(0, shares.length)
@@ -85,10 +77,13 @@ public record Imbalance(List<Load> loads, int absent) {
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
-        return IntStream.range(0, surplus.length)
-                .map(i ->
-                        surplus[i] >= 0 ? 0 : isLeastConnections ? loads.get(i).weight() : -surplus[i])
-                .toArray();
+        int[] weights = new int[surplus.length];
+        for (int i = 0; i < weights.length; i++) {
+            if (surplus[i] < 0) {
+                weights[i] = isLeastConnections ? loads.get(i).weight() : -surplus[i];
+            }
+        }
+        return weights;
     }
 
     /** Reduces non-negative numbers in proportion, if their sum exceeds {@code most}. */

@@ -76,10 +76,10 @@ public final class Maglev {
             orderedWeights[place] = weights[order[place]];
         }
         int[] quotas = Apportionment.of(orderedWeights, size);
-        return new Filling(size, names, order).take(quotas, order);
+        return new TableFiller(size, names, order).fill(quotas, order);
     }
 
-    private static final class Filling {
+    private static final class TableFiller {
         private final int size;
         private final int[] next;
         private final int[] skip;
@@ -95,7 +95,7 @@ public final class Maglev {
          */
         private final int[] last;
 
-        Filling(int size, String[] names, int[] order) {
+        TableFiller(int size, String[] names, int[] order) {
             this.size = size;
             this.next = new int[order.length];
             this.skip = new int[order.length];
@@ -110,7 +110,7 @@ public final class Maglev {
             }
         }
 
-        int[] take(int[] quotas, int[] order) {
+        int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
             // A target should take quota / rounds slots per round, which is usually a fraction. For example, 10 slots
             // in 4 rounds are taken as 2, 3, 2, 3. "carried" keeps the remainder for the next round. The inner loop
@@ -122,7 +122,7 @@ public final class Maglev {
                     int due = carried[place] + quotas[place];
                     while (due >= rounds) {
                         due -= rounds;
-                        slots[left > last.length ? free(place) : nearestFree(place, left)] = order[place];
+                        slots[left > last.length ? nextFree(place) : nearestFree(place, left)] = order[place];
                         left--;
                     }
                     carried[place] = due;
@@ -131,7 +131,7 @@ public final class Maglev {
             return slots;
         }
 
-        private int free(int place) {
+        private int nextFree(int place) {
             int slot = next[place];
 
             long[] bits = taken;
@@ -148,7 +148,7 @@ public final class Maglev {
         }
 
         /**
-         * Returns the same slot as {@link #free}, which would have to walk through most of a nearly full table. The
+         * Returns the same slot as {@link #nextFree}, which would have to walk through most of a nearly full table. The
          * size is prime, so the number of steps to each of the {@code left} free slots can be computed instead:
          * {@code next + steps * skip = slot}, so {@code steps = (slot - next) / skip}, modulo the size.
          */

@@ -14,10 +14,8 @@ public final class Recovery {
     private Recovery() {}
 
     /**
-     * Returns the percentage of its weight that a recovering target gets now.
-     *
-     * @param since when the target became available again
-     * @param step the duration of each 25 % step; zero for the full weight at once
+     * Returns the percentage of its weight that a target gets now, if it became available at {@code since}. Each 25 %
+     * step lasts {@code step}; a step of zero gives the full weight at once.
      */
     public static int percent(long since, Duration step, long now) {
         return 100 * stage(since, step, now) / STEPS;

@@ -4,16 +4,14 @@ package io.weir.policy;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Builds the round-robin table. Each target gets slots in proportion to its weight. A target's slots are spread evenly
- * over the table.
- */
+/** Builds the round-robin table, in which each target has evenly spaced slots in proportion to its weight. */
 public final class RoundRobinTable {
     /**
      * The minimum number of table slots per target. Each table comes with a list of its targets, which needs 2 entries
@@ -76,12 +74,11 @@ public final class RoundRobinTable {
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];
-        IntStream.range(0, weights.length)
-                .boxed()
-                .collect(Collectors.groupingBy(position -> weights[position]))
-                .values()
-                .forEach(equal ->
-                        IntStream.range(0, equal.size()).forEach(k -> phases[equal.get(k)] = (k + 0.5) / equal.size()));
+        Map<Integer, List<Integer>> byWeight =
+                IntStream.range(0, weights.length).boxed().collect(Collectors.groupingBy(i -> weights[i]));
+        for (List<Integer> equal : byWeight.values()) {
+            IntStream.range(0, equal.size()).forEach(k -> phases[equal.get(k)] = (k + 0.5) / equal.size());
+        }
         return phases;
     }
 

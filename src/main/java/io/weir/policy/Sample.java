@@ -23,9 +23,7 @@ public record Sample(long started, long concluded, long errors) {
      * Creates a sample from the increments of the data path's counters and from failed health checks.
      *
      * @param syns new connections
-     * @param handshakes completed handshakes
      * @param handshakeResets handshakes answered with RST
-     * @param handshakeTimeouts handshakes that timed out
      * @param earlyResets connections that the target reset within a second of the handshake
      */
     public static Sample of(

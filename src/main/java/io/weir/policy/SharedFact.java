@@ -4,6 +4,7 @@ import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A fact is a target's health, circuit breaker or drain state, in the form that nodes exchange. Two facts of the same
@@ -71,7 +72,6 @@ public sealed interface SharedFact {
      *
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param why the reason why the circuit is open
      */
     record Circuit(long epoch, boolean open, boolean held, String why, HybridTime at) implements SharedFact {
 
@@ -125,18 +125,13 @@ public sealed interface SharedFact {
 
         private Drain merged(Drain other) {
             Drain later = later(this, other, ORDER);
-            Optional<HybridTime> last = undone.isPresent() && other.undone.isPresent()
-                    ? Optional.of(HybridTime.max(undone.get(), other.undone.get()))
-                    : undone.or(() -> other.undone);
+            Optional<HybridTime> last =
+                    Stream.concat(undone.stream(), other.undone.stream()).reduce(HybridTime::max);
             return new Drain(later.began, later.timeout, last);
         }
     }
 
-    /**
-     * An operator's override of a target's health check results. When two are merged, the later one wins.
-     *
-     * @param healthy the forced health; empty once the override is released
-     */
+    /** An operator's health override; {@code healthy} is empty once it is released. In a merge, the later one wins. */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
         private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)

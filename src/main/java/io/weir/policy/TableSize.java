@@ -20,10 +20,7 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /**
-     * A group with more targets than this gets at most {@link #LARGEST_FOR_MANY} table slots. The cap saves time: a
-     * table of the largest size takes 30 ms to fill.
-     */
+    /** Groups with more targets get at most {@link #LARGEST_FOR_MANY} slots. The largest table takes 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;
@@ -53,14 +50,8 @@ public final class TableSize {
     }
 
     /**
-     * Returns the smallest of the {@link #SIZES} that gives every target at least 100 slots, within these limits:
-     *
-     * <ul>
-     * <li>The minimum size is 4,099.
-     * <li>The maximum size is 655,373. With more than 64 targets, it is 262,147.
-     * </ul>
-     *
-     * <p>At the maximum size, a target may get fewer than 100 slots.
+     * Returns the smallest of the {@link #SIZES}, from 4,099 up, that gives every target at least 100 slots. If the
+     * largest allowed size is too small for that, returns that size.
      */
     private static int best(int[] weights) {
         long total = 0;

@@ -1,11 +1,6 @@
 package io.weir.policy;
 
-/**
- * The effect of an event on a state machine.
- *
- * @param state the state after the event
- * @param why a human-readable reason for the change or refusal; empty if the outcome is {@code STAYED}
- */
+/** The state after an event. {@code why} explains a change or refusal, and is empty for {@code STAYED}. */
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {

@@ -18,12 +18,7 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
 
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
-    /**
-     * Starts the trial of a circuit that has become half-open.
-     *
-     * @param usual the number of connections that the target got in the last error window before the circuit opened
-     * @param wanted the number of trial connections to let through
-     */
+    /** Starts a trial of {@code wanted} connections. {@code usual} is the normal load, as in {@link Circuit.Open}. */
     static Trial start(long usual, int wanted, long now) {
         double share = (double) wanted / Math.max(1, usual);
         double first = Math.clamp(share, SMALLEST_SHARE, LARGEST_FIRST_SHARE);

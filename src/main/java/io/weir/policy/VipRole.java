@@ -64,10 +64,7 @@ public sealed interface VipRole {
 
     default Transition<VipRole> on(Told told, long now) {
         VipRole next = first(told, now);
-        if (next.getClass() == getClass()) {
-            return Transition.stayed(this);
-        }
-        return Transition.to(next, "was " + word());
+        return next.getClass() == getClass() ? Transition.stayed(this) : Transition.to(next, "was " + word());
     }
 
     default String word() {

@@ -14,7 +14,7 @@ import java.util.Set;
 public final class Weights {
 
     /** Fractional weights are scaled to add up to this value, which is precise enough for Maglev and fits in an int. */
-    private static final double FINEST = 1 << 30;
+    private static final double SCALED_SUM = 1 << 30;
 
     private Weights() {}
 
@@ -40,12 +40,8 @@ public final class Weights {
             public String text() {
                 List<String> words =
                         from.stream().sorted().map(Cause::adjective).toList();
-                String last = words.getLast();
-                return "took over from "
-                        + (words.size() == 1
-                                ? last
-                                : String.join(", ", words.subList(0, words.size() - 1)) + " and " + last)
-                        + " targets";
+                String others = String.join(", ", words.subList(0, words.size() - 1));
+                return "took over from " + (others.isEmpty() ? "" : others + " and ") + words.getLast() + " targets";
             }
         }
 
@@ -68,11 +64,7 @@ public final class Weights {
             }
         }
 
-        /**
-         * No target is known to be healthy, so the failing targets keep their configured weights as a last resort.
-         *
-         * @param own the reason why this target would otherwise be excluded
-         */
+        /** No target is healthy, so this one keeps its weight as a last resort, despite its {@code own} failure. */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {
@@ -80,10 +72,7 @@ public final class Weights {
             }
         }
 
-        /**
-         * The target's circuit breaker is half-open, so the target gets only the fraction {@code share} of its weight.
-         * The share is 0 while trial connections are in progress.
-         */
+        /** A half-open circuit allows the fraction {@code share} of the weight, or 0 while trial connections run. */
         record HalfOpen(double share) implements Reason {
             @Override
             public String text() {
@@ -136,14 +125,14 @@ public final class Weights {
      * @return the weights in the order of the candidates
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
-        boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;
+        boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
         // This compensated sum rounds differently from "+". Nodes of all versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            exact[i] = anySound ? share(candidate) : lastResortShare(candidate, isFinal);
+            exact[i] = anySound ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
                 configured.accept(candidate.configured());
             }
@@ -152,12 +141,12 @@ public final class Weights {
         boolean anyLeft = Arrays.stream(parts).anyMatch(part -> part > 0);
         int whole = (int) Math.round(configured.getSum());
         int[] shares = anyLeft ? shares(parts, whole) : parts;
-        Reason undisturbed = undisturbed(candidates);
+        Reason healthyReason = healthyReason(candidates);
         List<Effective> result = new ArrayList<>(parts.length);
         for (int i = 0; i < parts.length; i++) {
             Candidate candidate = candidates.get(i);
-            Reason reason = anySound || isOut(candidate, isFinal)
-                    ? reason(candidate, anyLeft, whenNoTarget, undisturbed)
+            Reason reason = anySound || isUnusable(candidate, rejects)
+                    ? reason(candidate, anyLeft, whenNoTarget, healthyReason)
                     : new Reason.AllFailed(candidate.cause().orElseThrow());
             result.add(new Effective(shares[i], parts[i], reason));
         }
@@ -191,13 +180,13 @@ public final class Weights {
     }
 
     /** Returns a target's share when no target of the group is sound. */
-    private static double lastResortShare(Candidate candidate, boolean isFinal) {
-        return isOut(candidate, isFinal) ? 0 : candidate.configured();
+    private static double lastResortShare(Candidate candidate, boolean rejects) {
+        return isUnusable(candidate, rejects) ? 0 : candidate.configured();
     }
 
     /** Whether the target must get no connections even if no healthy target is left. */
-    private static boolean isOut(Candidate candidate, boolean isFinal) {
-        return isFinal ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
+    private static boolean isUnusable(Candidate candidate, boolean rejects) {
+        return rejects ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
     }
 
     /**
@@ -211,7 +200,7 @@ public final class Weights {
             all.accept(share);
             areIntegers &= share == (long) share;
         }
-        double scale = areIntegers && all.getSum() <= FINEST ? 1 : FINEST / all.getSum();
+        double scale = areIntegers && all.getSum() <= SCALED_SUM ? 1 : SCALED_SUM / all.getSum();
         int[] parts = new int[exact.length];
         for (int i = 0; i < parts.length; i++) {
             parts[i] = exact[i] == 0 ? 0 : (int) Math.max(1, Math.round(exact[i] * scale));
@@ -219,10 +208,11 @@ public final class Weights {
         return parts;
     }
 
-    private static Reason reason(Candidate candidate, boolean anyLeft, WhenNoTarget whenNoTarget, Reason undisturbed) {
+    private static Reason reason(
+            Candidate candidate, boolean anyLeft, WhenNoTarget whenNoTarget, Reason healthyReason) {
         Optional<Cause> cause = candidate.cause();
         if (cause.isEmpty()) {
-            return undisturbed;
+            return healthyReason;
         }
         return switch (cause.get()) {
             case HALF_OPEN -> new Reason.HalfOpen(candidate.halfOpenShare().orElseThrow());
@@ -231,12 +221,8 @@ public final class Weights {
         };
     }
 
-    /**
-     * Explains the effective weight of a healthy target. That weight can differ from the configured weight for two
-     * reasons: the least-connections algorithm has adjusted it, or the target has taken over traffic from other
-     * targets.
-     */
-    private static Reason undisturbed(List<Candidate> candidates) {
+    /** Explains a healthy target's weight, which least connections or other targets' failures may have changed. */
+    private static Reason healthyReason(List<Candidate> candidates) {
         Set<Cause> causes = EnumSet.noneOf(Cause.class);
         for (Candidate candidate : candidates) {
             if (candidate.connectionsFactor() != 1) {
