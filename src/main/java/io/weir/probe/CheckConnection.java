@@ -52,7 +52,7 @@ final class CheckConnection implements AutoCloseable {
     private final Socket socket = new Socket(Proxy.NO_PROXY);
 
     private final Tls tls;
-    private final DsrCheckRouter detours;
+    private final DsrCheckRouter dsrRouter;
     private final Duration timeout;
     private final long start = System.nanoTime();
     private final Future<?> deadline;
@@ -62,9 +62,9 @@ final class CheckConnection implements AutoCloseable {
     private Phase phase = Phase.CONNECT;
     private Optional<InetSocketAddress> destination = Optional.empty();
 
-    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, DsrCheckRouter detours) {
+    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, DsrCheckRouter dsrRouter) {
         this.tls = tls;
-        this.detours = detours;
+        this.dsrRouter = dsrRouter;
         this.timeout = timeout;
         this.deadline = deadlines.schedule(this::expire, timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -82,23 +82,23 @@ final class CheckConnection implements AutoCloseable {
 
     /** Connects to the target. Depending on {@code probe}, goes through the VIP, sends a PROXY header or uses TLS. */
     Socket stream(Probe probe) throws IOException {
-        ClientPath way = probe.way();
-        if (way.detour().isPresent()) {
+        ClientPath path = probe.clientPath();
+        if (path.detour().orElse(null) instanceof ClientPath.Detour(var listen, var directReturn)) {
             socket.bind(new InetSocketAddress(0));
-            detours.put(
-                    socket.getLocalPort(),
-                    probe.place(),
-                    way.detour().get().listen(),
-                    way.detour().get().directReturn());
+            dsrRouter.put(socket.getLocalPort(), probe.place(), listen, directReturn);
         }
         socket.setTcpNoDelay(true);
         destination = Optional.of(address(probe.place()));
         socket.connect(destination.get());
-        if (way.header().isPresent()) {
-            sendProxyHeader(way.header().get(), socket);
+        if (path.header().isPresent()) {
+            socket.getOutputStream().write(proxyHeader(path.header().get()));
         }
-        Socket stream = probe.hasTls() ? tls.over(socket, probe, this) : socket;
-        enter(Phase.ANSWER);
+        Socket stream = socket;
+        if (probe.hasTls()) {
+            phase = Phase.TLS_HANDSHAKE;
+            stream = tls.handshake(socket, probe);
+        }
+        phase = Phase.ANSWER;
         return stream;
     }
 
@@ -134,7 +134,7 @@ final class CheckConnection implements AutoCloseable {
         }
         destination = Optional.of(address(probe.place()));
         udp.connect(destination.get());
-        enter(Phase.DATAGRAM);
+        phase = Phase.DATAGRAM;
         return new SendExpect(
                 bytes -> udp.send(new DatagramPacket(bytes, bytes.length)),
                 buffer -> {
@@ -157,12 +157,15 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Passed(elapsed(), message);
     }
 
+    CheckResult failed(CheckError error, String message) {
+        return new CheckResult.Failed(error, elapsed(), message);
+    }
+
     /** Returns a passing result if the database has the wanted role (primary or replica), and otherwise a failure. */
     CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
-        return isPrimary == (wanted == CheckOptions.Role.PRIMARY)
-                ? passed(message)
-                : new CheckResult.Failed(CheckError.BAD_RESPONSE, elapsed(), message);
+        boolean hasRole = isPrimary == (wanted == CheckOptions.Role.PRIMARY);
+        return hasRole ? passed(message) : failed(CheckError.BAD_RESPONSE, message);
     }
 
     /** @throws NoInterfaceException if the target has a link-local address and its interface does not exist */
@@ -179,30 +182,21 @@ final class CheckConnection implements AutoCloseable {
                 Inet6Address.getByAddress(null, place.address().bytes(), link.getIndex()), place.port());
     }
 
-    void enter(Phase next) {
-        phase = next;
-    }
-
-    Duration elapsed() {
+    private Duration elapsed() {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /**
-     * Converts an exception on this connection into a check result. If the check's deadline closed the socket, the
-     * result is a timeout. Otherwise the result is based on the kernel's error text.
-     */
+    /** Converts an exception into a check result, which is a timeout if the check's deadline closed the socket. */
     CheckResult failureResult(IOException failure) {
         if (abandoned) {
             return Check.CANCELLED;
         }
         CheckResult result = expired && !(failure instanceof SendExpect.UnexpectedException)
-                ? new CheckResult.Failed(
-                        CheckError.TIMEOUT, elapsed(), phase.timeoutMessage + " within " + timeout.toMillis() + " ms")
+                ? failed(CheckError.TIMEOUT, phase.timeoutMessage + " within " + timeout.toMillis() + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());
-        return result instanceof CheckResult.Failed failed
-                        && (phase == Phase.CONNECT || phase == Phase.DATAGRAM)
-                        && destination.isPresent()
-                ? FailureClassifier.blame(failed, destination.get())
+        boolean hasNoContact = phase == Phase.CONNECT || phase == Phase.DATAGRAM;
+        return result instanceof CheckResult.Failed failed && hasNoContact && destination.isPresent()
+                ? FailureClassifier.withRoutingError(failed, destination.get())
                 : result;
     }
 
@@ -221,7 +215,6 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** Thrown if the interface of a link-local target does not exist. */
     static final class NoInterfaceException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -230,32 +223,25 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a PROXY header. It includes this connection's addresses, because a server may reject a header without them.
-     */
-    private static void sendProxyHeader(ProxyProtocol version, Socket socket) throws IOException {
+    /** Builds a PROXY header with this connection's addresses, because a server may reject a header without them. */
+    private byte[] proxyHeader(ProxyProtocol version) {
         IpAddress from = IpAddress.of(socket.getLocalAddress());
         IpAddress to = IpAddress.of(socket.getInetAddress());
         boolean isV4 = to.family() == IpAddress.Family.V4;
+        if (version == ProxyProtocol.V1) {
+            String ends = from + " " + to + " " + socket.getLocalPort() + " " + socket.getPort();
+            return ("PROXY TCP" + (isV4 ? 4 : 6) + " " + ends + "\r\n").getBytes(StandardCharsets.US_ASCII);
+        }
         int length = 2 * to.bytes().length + 4;
-        socket.getOutputStream()
-                .write(
-                        switch (version) {
-                            case V1 ->
-                                ("PROXY TCP" + (isV4 ? 4 : 6) + " " + from + " " + to + " " + socket.getLocalPort()
-                                                + " " + socket.getPort() + "\r\n")
-                                        .getBytes(StandardCharsets.US_ASCII);
-                            case V2 ->
-                                ByteBuffer.allocate(V2_SIGNATURE.length + 4 + length)
-                                        .put(V2_SIGNATURE)
-                                        .put(V2_PROXY)
-                                        .put(isV4 ? TCP_OVER_IPV4 : TCP_OVER_IPV6)
-                                        .putShort((short) length)
-                                        .put(from.bytes())
-                                        .put(to.bytes())
-                                        .putShort((short) socket.getLocalPort())
-                                        .putShort((short) socket.getPort())
-                                        .array();
-                        });
+        return ByteBuffer.allocate(V2_SIGNATURE.length + 4 + length)
+                .put(V2_SIGNATURE)
+                .put(V2_PROXY)
+                .put(isV4 ? TCP_OVER_IPV4 : TCP_OVER_IPV6)
+                .putShort((short) length)
+                .put(from.bytes())
+                .put(to.bytes())
+                .putShort((short) socket.getLocalPort())
+                .putShort((short) socket.getPort())
+                .array();
     }
 }

@@ -12,10 +12,7 @@ public enum CheckError {
     CONNECTION_CLOSED,
     /** The target sent no complete response within the check's timeout. */
     TIMEOUT,
-    /**
-     * "No route to host". The routing table has a route, but the router or the target does not answer, for example to
-     * an ARP request.
-     */
+    /** "No route to host": a route exists, but the router or the target does not answer, for example to ARP. */
     NO_ROUTE,
     /** This host has no route to the target, or the link of that route is down. */
     NETWORK_UNREACHABLE,

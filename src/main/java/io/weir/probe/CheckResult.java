@@ -7,12 +7,7 @@ public sealed interface CheckResult {
 
     String message();
 
-    /**
-     * The target passed the check.
-     *
-     * @param latency the time from the first packet until the connection was established or the HTTP response header
-     *     was read
-     */
+    /** {@code latency} is the time from the first packet until the connection or the HTTP header was complete. */
     record Passed(Duration latency, String message) implements CheckResult {}
 
     /** The target failed the check. {@code latency} is the time until the failure was detected. */

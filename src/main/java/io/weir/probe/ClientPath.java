@@ -22,16 +22,12 @@ record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, Strin
     record Detour(Listen listen, DirectReturn directReturn) {
 
         /** The error message for a target that answers at its own address, but not at the VIP. */
-        String lack() {
+        String missingVipText() {
             return "it answers at its own address, but not at the VIP "
                     + listen.address().orElseThrow() + ": it lacks that address"
                     + (directReturn.isTunnel() ? " or the tunnel" : "")
                     + ", or does not listen on it; see weir backend";
         }
-    }
-
-    ClientPath withHeader(Optional<ProxyProtocol> other) {
-        return new ClientPath(other, detour, proxy);
     }
 
     static ClientPath of(Proxy proxy) {

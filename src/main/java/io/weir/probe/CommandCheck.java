@@ -15,7 +15,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
         if (words == null) {
             return new CheckResult.NotMade("the command \"" + name + "\" runs only for configured targets");
         }
-        Map<String, String> environment = Program.environment(probe.way().proxy(), probe.place());
+        Map<String, String> environment = Program.environment(probe.clientPath().proxy(), probe.place());
         environment.put("WEIR_TARGET", probe.target().toString());
         probe.name().ifPresent(host -> environment.put("WEIR_HOST", host));
         try {
@@ -27,7 +27,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
             CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;
             return outcome.isSuccess()
                     ? connection.passed(outcome.text())
-                    : new CheckResult.Failed(error, connection.elapsed(), "command " + name + ": " + outcome.text());
+                    : connection.failed(error, "command " + name + ": " + outcome.text());
         } catch (IOException unstarted) {
             return new CheckResult.NotMade("the command \"" + name + "\" does not start: " + unstarted.getMessage());
         } catch (InterruptedException stopping) {

@@ -32,17 +32,11 @@ record DnsCheck() implements Check {
                 .flatMap(text -> Stream.of(text.split("\\.")))
                 .map(label -> (char) label.length() + label)
                 .collect(Collectors.joining());
-        String question = labels
-                + '\0'
-                + SendExpect.bigEndian(name.isPresent() ? TYPE_A : TYPE_NS, 2)
-                + SendExpect.bigEndian(CLASS_IN, 2);
-        int code = connection
-                        .datagrams(probe)
-                        .send(id + RECURSIVE_QUERY + question)
-                        .expect(Pattern.compile("(?s)^" + Pattern.quote(id) + "[\\x80-\\xff](.)"))
-                        .group(1)
-                        .charAt(0)
-                & 0xf;
+        int type = name.isPresent() ? TYPE_A : TYPE_NS;
+        String question = labels + '\0' + SendExpect.bigEndian(type, 2) + SendExpect.bigEndian(CLASS_IN, 2);
+        SendExpect dialogue = connection.datagrams(probe).send(id + RECURSIVE_QUERY + question);
+        Pattern response = Pattern.compile("(?s)^" + Pattern.quote(id) + "[\\x80-\\xff](.)");
+        int code = dialogue.expect(response).group(1).charAt(0) & 0xf;
         String message = "DNS " + (code < CODES.size() ? CODES.get(code) : "error " + code);
         if (code != 0 && name.isPresent()) {
             throw new UnexpectedException(message + " for " + name.get());

@@ -85,26 +85,17 @@ public final class DnsResolver implements NameResolver {
             Result nothing = new Result.Nothing("'" + host + "' is not a valid host name");
             return CompletableFuture.completedFuture(new Answer(nothing, nothing));
         }
-        Optional<Answer> fixed = fromHostsFile(host);
-        if (fixed.isPresent()) {
-            return CompletableFuture.completedFuture(fixed.get());
+        // As in the C library, a match in the hosts file prevents DNS queries for both address families.
+        List<IpAddress> listed = hosts.addresses(host);
+        if (!listed.isEmpty()) {
+            Answer answer = new Answer(fromHostsFile(listed, Family.V4), fromHostsFile(listed, Family.V6), true);
+            return CompletableFuture.completedFuture(answer);
         }
-        LookupSession asked = session();
-        return ask(asked, name, Type.A).thenCombine(ask(asked, name, Type.AAAA), Answer::new);
+        LookupSession current = session();
+        return query(current, name, Type.A).thenCombine(query(current, name, Type.AAAA), Answer::new);
     }
 
-    /**
-     * Looks a name up in the hosts file. As in the C library, any match prevents all DNS queries: if the file has only
-     * an IPv4 address for the name, DNS is not asked for an IPv6 address.
-     */
-    private Optional<Answer> fromHostsFile(String host) {
-        List<IpAddress> addresses = hosts.addresses(host);
-        return addresses.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Answer(fixed(addresses, Family.V4), fixed(addresses, Family.V6), true));
-    }
-
-    private static Result fixed(List<IpAddress> addresses, Family family) {
+    private static Result fromHostsFile(List<IpAddress> addresses, Family family) {
         return NameResolver.of(
                 addresses.stream().filter(address -> address.family() == family).toList(),
                 "the hosts file has no such address");
@@ -178,16 +169,12 @@ public final class DnsResolver implements NameResolver {
                 .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((result, failure) -> failure == null
                         ? services(result.getRecords(), Objects.requireNonNull(last.get()))
-                        : new ServiceAnswer.Failed(why(result(failure, Type.SRV))))
+                        : new ServiceAnswer.Failed(classify(failure, Type.SRV).why()))
                 .thenCompose(answer ->
                         byTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
                                 ? CompletableFuture.completedFuture(answer)
                                 : services(name, config, true)
                                         .thenApply(whole -> whole instanceof ServiceAnswer.Found ? whole : answer));
-    }
-
-    private static String why(Result failure) {
-        return failure instanceof Result.Nothing nothing ? nothing.why() : ((Result.Failed) failure).why();
     }
 
     private static ServiceAnswer services(List<Record> records, Message response) {
@@ -212,20 +199,20 @@ public final class DnsResolver implements NameResolver {
             }
         }
         return services.isEmpty() && !isAbsent
-                ? new ServiceAnswer.Failed(none(Type.SRV))
+                ? new ServiceAnswer.Failed(noRecordText(Type.SRV))
                 : new ServiceAnswer.Found(services);
     }
 
-    private static CompletableFuture<Result> ask(LookupSession session, Name name, int type) {
+    private static CompletableFuture<Result> query(LookupSession session, Name name, int type) {
         return session.lookupAsync(name, type)
                 .toCompletableFuture()
                 .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((result, failure) ->
-                        failure == null ? found(result.getRecords(), type) : result(failure, type));
+                        failure == null ? found(result.getRecords(), type) : classify(failure, type));
     }
 
     private static Result found(List<Record> records, int type) {
-        return NameResolver.of(records.stream().flatMap(DnsResolver::address).toList(), none(type));
+        return NameResolver.of(records.stream().flatMap(DnsResolver::address).toList(), noRecordText(type));
     }
 
     private static Stream<IpAddress> address(Record record) {
@@ -236,12 +223,12 @@ public final class DnsResolver implements NameResolver {
         };
     }
 
-    private static Result result(Throwable failure, int type) {
+    private static Result.Unresolved classify(Throwable failure, int type) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return switch (cause) {
             case NoSuchDomainException _ -> new Result.Nothing("no such name");
-            case NoSuchRRSetException _ -> new Result.Nothing(none(type));
+            case NoSuchRRSetException _ -> new Result.Nothing(noRecordText(type));
             case ServerFailedException _ -> new Result.Failed("the DNS server failed (SERVFAIL)");
             case TimeoutException _, SocketTimeoutException _ -> new Result.Failed("no DNS server answered in time");
             case PortUnreachableException _ -> new Result.Failed("no DNS server listens");
@@ -249,7 +236,7 @@ public final class DnsResolver implements NameResolver {
         };
     }
 
-    private static String none(int type) {
+    private static String noRecordText(int type) {
         return switch (type) {
             case Type.A -> "the name has no IPv4 address";
             case Type.AAAA -> "the name has no IPv6 address";

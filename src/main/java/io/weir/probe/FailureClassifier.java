@@ -15,19 +15,12 @@ import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import javax.net.ssl.SSLException;
 
-/**
- * Finds the reason why a connection failed. If the JDK uses one exception class for several errors, the errors are told
- * apart by their message.
- */
+/** Finds out why a connection failed. Errors that share one JDK exception class are told apart by their message. */
 final class FailureClassifier {
 
-    /**
-     * The messages of errors that this host causes, not the target: ENOBUFS, ENOMEM, EMFILE, ENFILE and EPERM. EPERM
-     * comes from the local firewall.
-     */
+    /** The errors that this host causes: ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM from the local firewall. */
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
 
@@ -50,35 +43,26 @@ final class FailureClassifier {
      * Changes a failed check's error to NETWORK_UNREACHABLE if this host has no route or link to the destination. The
      * socket's error is not enough, because a local link without carrier causes the same timeout as a dead target.
      */
-    static CheckResult blame(CheckResult.Failed failed, InetSocketAddress destination) {
+    static CheckResult withRoutingError(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {
             return failed;
         }
         try (DatagramSocket socket = new DatagramSocket()) {
-            return routingError(socket, destination)
-                    .<CheckResult>map(
-                            error -> new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, failed.latency(), error))
-                    .orElse(failed);
+            try {
+                socket.connect(destination); // makes the kernel look up the route, without sending anything
+            } catch (SocketException noRoute) {
+                return unreachable(failed, NO_ROUTE);
+            }
+            NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+            boolean isDown = link != null && !link.isUp();
+            return isDown ? unreachable(failed, "this host has no link on " + link.getName()) : failed;
         } catch (SocketException noDescriptor) {
             return failed;
         }
     }
 
-    /**
-     * Returns an error message if this host has no route or link to the destination. To find out, this method connects
-     * a UDP socket. That makes the kernel look up the route without sending anything.
-     */
-    private static Optional<String> routingError(DatagramSocket socket, InetSocketAddress destination)
-            throws SocketException {
-        try {
-            socket.connect(destination);
-        } catch (SocketException noRoute) {
-            return Optional.of(NO_ROUTE);
-        }
-        NetworkInterface link = NetworkInterface.getByInetAddress(socket.getLocalAddress());
-        return link == null || link.isUp()
-                ? Optional.empty()
-                : Optional.of("this host has no link on " + link.getName());
+    private static CheckResult unreachable(CheckResult.Failed failed, String message) {
+        return new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, failed.latency(), message);
     }
 
     private static CheckError error(IOException failure, String text) {
@@ -115,18 +99,15 @@ final class FailureClassifier {
     }
 
     private static String message(CheckError error, String text, Phase phase) {
+        String when = phase == Phase.TLS_HANDSHAKE ? " in the TLS handshake" : " before the answer";
         return switch (error) {
             case CONNECTION_REFUSED -> "connection refused";
-            case CONNECTION_RESET -> "connected, but the connection was reset" + before(phase);
-            case CONNECTION_CLOSED -> "connected, but the connection was closed" + before(phase);
+            case CONNECTION_RESET -> "connected, but the connection was reset" + when;
+            case CONNECTION_CLOSED -> "connected, but the connection was closed" + when;
             case NO_ROUTE -> "no route to the host";
             case NETWORK_UNREACHABLE -> NO_ROUTE;
             default -> text;
         };
-    }
-
-    private static String before(Phase phase) {
-        return phase == Phase.TLS_HANDSHAKE ? " in the TLS handshake" : " before the answer";
     }
 
     private static String text(Throwable failure) {

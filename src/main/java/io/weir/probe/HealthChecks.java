@@ -18,14 +18,11 @@ import java.util.function.Supplier;
 /** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /**
-     * In direct server return mode, a check is addressed to the VIP. If that check fails, {@link #explain} tries the
-     * target's real address. This is the timeout for that second attempt.
-     */
+    /** The timeout for the second attempt that {@link #explain} makes after a failed check. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;
-    private final DsrCheckRouter detours;
+    private final DsrCheckRouter dsrRouter;
     private final Supplier<Map<String, List<String>>> commands;
     private final ProcessReaper reaper = new ProcessReaper();
     private final Set<CheckConnection> running = ConcurrentHashMap.newKeySet();
@@ -36,21 +33,18 @@ public final class HealthChecks implements AutoCloseable {
         this(DsrCheckRouter.NONE, Map::of);
     }
 
-    public HealthChecks(DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
-        this(Tls.ofThisHost(), detours, commands);
+    public HealthChecks(DsrCheckRouter dsrRouter, Supplier<Map<String, List<String>>> commands) {
+        this(Tls.ofThisHost(), dsrRouter, commands);
     }
 
-    HealthChecks(Tls tls, DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
+    HealthChecks(Tls tls, DsrCheckRouter dsrRouter, Supplier<Map<String, List<String>>> commands) {
         this.commands = commands;
         this.tls = tls;
-        this.detours = detours;
+        this.dsrRouter = dsrRouter;
         deadlines.setRemoveOnCancelPolicy(true);
     }
 
-    /**
-     * Starts a check on a virtual thread. The future never fails, and completes within the check's timeout plus {@link
-     * #FALLBACK_TIMEOUT}.
-     */
+    /** Starts a check. The future never fails, and completes within the timeout plus {@link #FALLBACK_TIMEOUT}. */
     public CompletableFuture<CheckResult> start(Probe probe) {
         CompletableFuture<CheckResult> answer = new CompletableFuture<>();
         Thread.ofVirtual().name("check " + probe.target()).start(() -> answer.complete(run(probe)));
@@ -79,17 +73,16 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * Adds a hint to a failed check in direct server return mode. Such a check is sent to the target but addressed to
-     * the VIP. This method tries the target's real address instead. If the target answers there, the hint says that the
-     * VIP may not be configured on the target.
+     * Adds a hint to a failed check in direct server return mode, where checks are addressed to the VIP. If the target
+     * answers at its real address, the hint says that the target may lack the VIP.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
-        Optional<ClientPath.Detour> detour = probe.way().detour();
+        Optional<ClientPath.Detour> detour = probe.clientPath().detour();
         return detour.isPresent()
                         && result instanceof CheckResult.Failed failed
                         && tcp(probe.place(), FALLBACK_TIMEOUT) instanceof CheckResult.Passed
                 ? new CheckResult.Failed(
-                        failed.error(), failed.latency(), detour.get().lack())
+                        failed.error(), failed.latency(), detour.get().missingVipText())
                 : result;
     }
 
@@ -98,7 +91,7 @@ public final class HealthChecks implements AutoCloseable {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());
         }
-        return new CheckConnection(probe.check().timeout(), deadlines, tls, detours);
+        return new CheckConnection(probe.check().timeout(), deadlines, tls, dsrRouter);
     }
 
     public CheckResult tcp(Endpoint target, Duration timeout) {

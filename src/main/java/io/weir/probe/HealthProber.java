@@ -12,7 +12,6 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
@@ -38,10 +37,7 @@ public final class HealthProber implements AutoCloseable {
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
     public interface Sink {
 
-        /**
-         * Called after every check, even if the check could not run. If the check changes the target's status,
-         * {@link #changed} is called afterwards.
-         */
+        /** Called after every check, even one that could not run, and before any resulting {@link #changed}. */
         void result(ProxyTarget target, CheckResult result);
 
         /** Called when a target gets its first status, and whenever its status changes. */
@@ -75,10 +71,7 @@ public final class HealthProber implements AutoCloseable {
         this(sink, checks::start, System::nanoTime, new Random());
     }
 
-    /**
-     * @param checker starts a check, and returns a future that never fails
-     * @param clock the time in nanoseconds
-     */
+    /** {@code checker} starts a check, and returns a future that never fails. {@code clock} counts nanoseconds. */
     HealthProber(
             Sink sink,
             Function<Probe, CompletableFuture<CheckResult>> checker,
@@ -104,10 +97,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /**
-         * Whether a check has failed since the target was last healthy. A failure does not count if this host's own
-         * link or route caused it.
-         */
+        /** Whether a check has failed since the target was last healthy, other than by this host's link or route. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -118,12 +108,11 @@ public final class HealthProber implements AutoCloseable {
                     : new HealthTrack(probe.check(), known, 0, 0, OptionalLong.empty());
         }
 
-        void follow(Probe other) {
+        void setProbe(Probe other) {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Replace the probe even if the new one is equal. The old probe references the previous Proxy object, and
-            // would keep that object from being garbage collected.
+            // Replace even an equal probe, so that the previous Proxy object can be garbage collected.
             probe = other;
         }
     }
@@ -148,11 +137,12 @@ public final class HealthProber implements AutoCloseable {
             watched.keySet().retainAll(probes.keySet());
             Map<ProxyTarget, Duration> intervals = new LinkedHashMap<>();
             probes.forEach((target, probe) -> {
-                WatchedTarget entry = watched.computeIfAbsent(
-                        target,
-                        _ -> Objects.requireNonNullElseGet(
-                                paused.get(target), () -> new WatchedTarget(probe, known.apply(target))));
-                entry.follow(probe);
+                WatchedTarget entry = paused.get(target);
+                if (entry == null) {
+                    entry = new WatchedTarget(probe, known.apply(target));
+                }
+                watched.put(target, entry);
+                entry.setProbe(probe);
                 if (probe.check().type() == Type.NONE) {
                     reportChange(target, entry);
                 } else {
@@ -173,16 +163,15 @@ public final class HealthProber implements AutoCloseable {
      */
     public Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return runner.locked(() -> {
-            if (runner.isClosed()) {
+            WatchedTarget entry = watched.get(target);
+            if (entry == null || runner.isClosed()) {
                 return Optional.empty();
             }
-            return Optional.ofNullable(watched.get(target)).map(entry -> {
-                if (entry.probe.check().type() == Type.NONE) {
-                    return checker.apply(entry.probe);
-                }
-                runner.beginNow(target);
-                return entry.running.minimalCompletionStage();
-            });
+            if (entry.probe.check().type() == Type.NONE) {
+                return Optional.of(checker.apply(entry.probe));
+            }
+            runner.beginNow(target);
+            return Optional.of(entry.running.minimalCompletionStage());
         });
     }
 

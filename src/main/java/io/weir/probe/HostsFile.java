@@ -23,10 +23,7 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /**
-     * The file is not cached until this much time has passed since its last change. A second change within that time
-     * might not update the file's timestamp.
-     */
+    /** A file this young is not cached, because a second change might not update the file's timestamp. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;
@@ -45,9 +42,8 @@ final class HostsFile {
     /** Returns the addresses of a name; empty if the hosts file does not list the name. */
     synchronized List<IpAddress> addresses(String host) {
         Optional<Version> present = version();
-        boolean isSettled = present.filter(
-                        version -> version.modified().isBefore(Instant.now().minus(UNSETTLED)))
-                .isPresent();
+        Instant settled = Instant.now().minus(UNSETTLED);
+        boolean isSettled = present.isPresent() && present.get().modified().isBefore(settled);
         if (!isSettled || !present.equals(read)) {
             names.clear();
             read = isSettled ? present : Optional.empty();

@@ -31,13 +31,12 @@ record HttpCheck() implements Check {
         String message = "HTTP " + head.status();
         CheckResult result = probe.check().expectedCodes().contains(head.status())
                 ? connection.passed(message)
-                : new CheckResult.Failed(CheckError.UNEXPECTED_STATUS, connection.elapsed(), message);
+                : connection.failed(CheckError.UNEXPECTED_STATUS, message);
         List<CheckOptions.Step> steps = probe.check().options().steps();
         if (result instanceof CheckResult.Passed && !steps.isEmpty()) {
             try {
-                connection
-                        .dialogue(head.body(), OutputStream.nullOutputStream())
-                        .run(steps);
+                SendExpect body = connection.dialogue(head.body(), OutputStream.nullOutputStream());
+                body.run(steps);
             } catch (EOFException empty) {
                 throw new SendExpect.UnexpectedException(message + ", but without a body");
             }
@@ -50,13 +49,9 @@ record HttpCheck() implements Check {
     private static String request(Probe probe) {
         CheckOptions options = probe.check().options();
         Map<String, String> headers = new LinkedHashMap<>();
-        Stream.concat(
-                        Stream.of(
-                                "Host: " + probe.hostHeader(),
-                                "User-Agent: weir-health-check",
-                                "Accept: */*",
-                                "Connection: close"),
-                        options.headers().stream())
+        Stream<String> defaults = Stream.of(
+                "Host: " + probe.hostHeader(), "User-Agent: weir-health-check", "Accept: */*", "Connection: close");
+        Stream.concat(defaults, options.headers().stream())
                 .forEach(line -> headers.put(line.split(":", 2)[0].toLowerCase(Locale.ROOT), line));
         String method = options.method().orElse("GET");
         if (method.equals("POST") || method.equals("PUT")) {

@@ -25,10 +25,8 @@ final class HttpHead {
     private int length;
     private int status;
 
-    /** The offset in {@link #bytes} at which the final (non-1xx) response begins. */
-    private int start;
-
-    private int bodyStart;
+    private int position;
+    private boolean isChunked;
 
     private HttpHead(InputStream in) {
         this.in = in;
@@ -45,9 +43,11 @@ final class HttpHead {
     static HttpHead read(InputStream in) throws IOException {
         HttpHead head = new HttpHead(in);
         while (head.status < 200 && head.status != SWITCHING_PROTOCOLS) {
-            head.start = head.bodyStart;
-            head.status = statusOf(head.line(head.start));
-            head.bodyStart = head.end(head.start);
+            head.status = statusOf(head.readLine());
+            head.isChunked = false;
+            for (String line = head.readLine(); !line.isEmpty(); line = head.readLine()) {
+                head.isChunked |= CHUNKED.matcher(line).find();
+            }
         }
         return head;
     }
@@ -58,11 +58,8 @@ final class HttpHead {
 
     /** The body, with any chunked encoding removed. */
     InputStream body() {
-        InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, bodyStart, length - bodyStart), in);
-        return CHUNKED.matcher(new String(bytes, start, bodyStart - start, StandardCharsets.ISO_8859_1))
-                        .find()
-                ? new Chunks(body)
-                : body;
+        InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, position, length - position), in);
+        return isChunked ? new Chunks(body) : body;
     }
 
     /** Decodes chunked transfer encoding (RFC 9112, section 7.1). */
@@ -101,23 +98,12 @@ final class HttpHead {
         return Integer.parseInt(matcher.group(1));
     }
 
-    private String line(int from) throws IOException {
-        int end = lineEnd(from);
-        int length = end > from && bytes[end - 1] == '\r' ? end - 1 - from : end - from;
-        return new String(bytes, from, length, StandardCharsets.ISO_8859_1);
-    }
-
-    /** Returns the offset after the next empty line, which ends a response header. */
-    private int end(int from) throws IOException {
-        int start = from;
-        while (true) {
-            int end = lineEnd(start);
-            boolean empty = end == start || (end == start + 1 && bytes[start] == '\r');
-            start = end + 1;
-            if (empty) {
-                return start;
-            }
-        }
+    private String readLine() throws IOException {
+        int start = position;
+        int end = lineEnd(start);
+        position = end + 1;
+        int textEnd = end > start && bytes[end - 1] == '\r' ? end - 1 : end;
+        return new String(bytes, start, textEnd - start, StandardCharsets.ISO_8859_1);
     }
 
     /** Returns the offset of the next line feed. If the buffer has none yet, reads more bytes from the stream. */

@@ -100,8 +100,7 @@ record MysqlCheck() implements Check {
     private static String receive(SendExpect dialogue) throws IOException {
         MatchResult header = dialogue.expect(HEADER);
         int length = header.group(1).charAt(0) | header.group(2).charAt(0) << Byte.SIZE;
-        return dialogue.expect(Pattern.compile("(?s)^.{" + Math.max(1, length) + "}"))
-                .group();
+        return dialogue.read(Math.max(1, length));
     }
 
     private static UnexpectedException failure(String answer) {

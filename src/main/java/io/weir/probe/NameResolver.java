@@ -1,8 +1,9 @@
 package io.weir.probe;
 
 import io.weir.model.IpAddress;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -11,10 +12,7 @@ public interface NameResolver {
     /** Looks up both address families. The future never fails, and completes within seconds. */
     CompletableFuture<Answer> resolve(String host);
 
-    /**
-     * Looks up SRV records. The future completes within seconds, and never with an exception. A failed lookup returns
-     * {@link ServiceAnswer.Failed}.
-     */
+    /** Looks up SRV records. The future never fails, and completes within seconds. */
     default CompletableFuture<ServiceAnswer> services(String name) {
         return CompletableFuture.completedFuture(new ServiceAnswer.Failed("this resolver has no SRV records"));
     }
@@ -27,15 +25,9 @@ public interface NameResolver {
         return "";
     }
 
-    /**
-     * The results for both address families.
-     *
-     * @param isWhole whether the answer is known to be complete. A DNS server may return only a subset of the
-     *     addresses.
-     */
+    /** {@code isWhole} is true if the answer is known to be complete. A DNS server may return only some addresses. */
     record Answer(Result v4, Result v6, boolean isWhole) {
 
-        /** Creates an answer that may be incomplete, as any answer from a DNS server may be. */
         public Answer(Result v4, Result v6) {
             this(v4, v6, false);
         }
@@ -58,29 +50,21 @@ public interface NameResolver {
         }
     }
 
-    /** Splits addresses into usable and refused ones. {@code none} is the error text if none is usable. */
-    static Result of(List<IpAddress> addresses, String none) {
-        List<IpAddress> good = addresses.stream()
-                .filter(address -> refusal(address).isEmpty())
-                .distinct()
-                .sorted()
-                .toList();
-        List<String> refused = addresses.stream()
-                .distinct()
-                .sorted()
-                .flatMap(address -> refusal(address).map(why -> address + ": " + why).stream())
-                .toList();
-        return good.isEmpty() ? new Result.Nothing(none, refused) : new Result.Found(good, refused);
-    }
-
-    private static Optional<String> refusal(IpAddress address) {
-        if (address.isLinkLocal()) {
-            return Optional.of("a link-local address needs an interface, which DNS cannot provide:"
-                    + " write the target as :ip \"" + address + "%INTERFACE\"");
+    /** Splits addresses into usable and refused ones. {@code error} is the error text if none is usable. */
+    static Result of(List<IpAddress> addresses, String error) {
+        List<IpAddress> usable = new ArrayList<>();
+        List<String> refused = new ArrayList<>();
+        for (IpAddress address : new TreeSet<>(addresses)) {
+            if (address.isLinkLocal()) {
+                refused.add(address + ": a link-local address needs an interface, which DNS cannot provide:"
+                        + " write the target as :ip \"" + address + "%INTERFACE\"");
+            } else if (address.isUnspecified() || address.isMulticast()) {
+                refused.add(address + ": this is not a host address");
+            } else {
+                usable.add(address);
+            }
         }
-        return address.isUnspecified() || address.isMulticast()
-                ? Optional.of("this is not a host address")
-                : Optional.empty();
+        return usable.isEmpty() ? new Result.Nothing(error, refused) : new Result.Found(usable, refused);
     }
 
     sealed interface Result {
@@ -93,12 +77,12 @@ public interface NameResolver {
             }
         }
 
-        /**
-         * An authoritative answer that the name does not exist, or has no usable address of this family.
-         *
-         * @param refused addresses that cannot be used, each with the reason
-         */
-        record Nothing(String why, List<String> refused) implements Result {
+        sealed interface Unresolved extends Result {
+            String why();
+        }
+
+        /** An authoritative answer that the name does not exist, or has no usable address of this family. */
+        record Nothing(String why, List<String> refused) implements Unresolved {
             public Nothing {
                 refused = List.copyOf(refused);
             }
@@ -109,6 +93,6 @@ public interface NameResolver {
         }
 
         /** No DNS server gave an answer. */
-        record Failed(String why) implements Result {}
+        record Failed(String why) implements Unresolved {}
     }
 }

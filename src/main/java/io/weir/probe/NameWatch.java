@@ -51,10 +51,7 @@ public final class NameWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
-    /**
-     * The maximum random shift of a DNS refresh, as a fraction of the interval. One refresh may run 5 % early and the
-     * next 5 % late, so the time between them can be 10 % off.
-     */
+    /** The maximum random shift of a DNS refresh in either direction, as a fraction of the interval. */
     private static final double JITTER = 0.05;
 
     private final Sink sink;
@@ -70,7 +67,7 @@ public final class NameWatch implements AutoCloseable {
     private AddressRoom room = AddressRoom.UNLIMITED;
 
     /** The estimated heap use of all names' addresses, in bytes. {@link #room} sets the limit. */
-    private long need;
+    private long heapUsed;
 
     public NameWatch(Sink sink, NameResolver resolver, Optional<Path> file) {
         this(sink, resolver, file, System::nanoTime, InstantSource.system(), new Random());
@@ -88,8 +85,7 @@ public final class NameWatch implements AutoCloseable {
         this.file = file.map(DnsCacheFile::new);
         this.time = time;
         this.runner = new ScheduleRunner<>("weir-names", new Schedule<>(random, JITTER), clock, this::begin);
-        this.stored =
-                this.file.<Map<String, List<IpAddress>>>map(DnsCacheFile::read).orElse(Map.of());
+        this.stored = this.file.map(DnsCacheFile::read).orElseGet(TreeMap::new);
     }
 
     private static final class WatchedName {
@@ -99,10 +95,10 @@ public final class NameWatch implements AutoCloseable {
         private final CompletableFuture<NameStatus> first = new CompletableFuture<>();
         private CompletableFuture<NameStatus> running = first;
 
-        WatchedName(NameStatus status) {
-            this.status = status;
-            this.v4 = NamedAddresses.of(of(Family.V4, status.addresses()));
-            this.v6 = NamedAddresses.of(of(Family.V6, status.addresses()));
+        WatchedName(String host, List<IpAddress> cached) {
+            this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty());
+            this.v4 = NamedAddresses.of(of(Family.V4, cached));
+            this.v6 = NamedAddresses.of(of(Family.V6, cached));
         }
     }
 
@@ -115,8 +111,8 @@ public final class NameWatch implements AutoCloseable {
     public void setRoom(AddressRoom other) {
         runner.locked(() -> {
             room = other;
-            need = watched.values().stream()
-                    .mapToLong(entry -> need(entry.status))
+            heapUsed = watched.values().stream()
+                    .mapToLong(entry -> heapUse(entry.status))
                     .sum();
         });
     }
@@ -125,7 +121,7 @@ public final class NameWatch implements AutoCloseable {
      * Estimates the heap use of a name's addresses. Addresses that the name no longer resolves to are remembered too.
      * Each of those counts as 1/4 of an address, because it has no health checks or metrics.
      */
-    private long need(NameStatus name) {
+    private long heapUse(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
 
@@ -137,9 +133,9 @@ public final class NameWatch implements AutoCloseable {
             runner.setTasks(refresh);
             refresh.keySet().forEach(host -> {
                 if (!watched.containsKey(host)) {
-                    WatchedName entry = new WatchedName(unknown(host));
+                    WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
                     watched.put(host, entry);
-                    need += need(entry.status);
+                    heapUsed += heapUse(entry.status);
                     runner.beginNow(host);
                 }
             });
@@ -170,10 +166,6 @@ public final class NameWatch implements AutoCloseable {
         return runner.locked(() -> kept.getOrDefault(host, List.of()));
     }
 
-    private NameStatus unknown(String host) {
-        return new NameStatus(host, stored.getOrDefault(host, List.of()), Optional.empty(), 0, Optional.empty());
-    }
-
     /** Returns a future for the result of a name's first lookup; empty if the name is not watched. */
     public Optional<CompletionStage<NameStatus>> firstLookup(String host) {
         return runner.locked(
@@ -183,13 +175,12 @@ public final class NameWatch implements AutoCloseable {
     /** Looks a name up now, or returns the result of a running lookup. Returns empty if the name is not watched. */
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
         return runner.locked(() -> {
-            if (runner.isClosed()) {
+            WatchedName entry = watched.get(host);
+            if (entry == null || runner.isClosed()) {
                 return Optional.empty();
             }
-            return Optional.ofNullable(watched.get(host)).map(entry -> {
-                runner.beginNow(host);
-                return entry.running.minimalCompletionStage();
-            });
+            runner.beginNow(host);
+            return Optional.of(entry.running.minimalCompletionStage());
         });
     }
 
@@ -211,15 +202,13 @@ public final class NameWatch implements AutoCloseable {
     }
 
     private void begin(String host) {
-        Optional.ofNullable(watched.get(host)).ifPresent(entry -> begin(host, entry));
-    }
-
-    private void begin(String host, WatchedName entry) {
-        CompletableFuture<NameStatus> ended = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
-        entry.running = ended;
-        resolver.resolve(host).thenAccept(answer -> {
-            ended.complete(runner.locked(() -> answered(host, entry, answer)));
-        });
+        WatchedName entry = watched.get(host);
+        if (entry != null) {
+            CompletableFuture<NameStatus> ended = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
+            entry.running = ended;
+            resolver.resolve(host)
+                    .thenAccept(answer -> ended.complete(runner.locked(() -> answered(host, entry, answer))));
+        }
     }
 
     private NameStatus answered(String host, WatchedName entry, Answer answer) {
@@ -228,7 +217,7 @@ public final class NameWatch implements AutoCloseable {
         if (runner.isClosed() || watched.get(host) != entry) {
             return entry.status;
         }
-        need += need(entry.status) - need(before);
+        heapUsed += heapUse(entry.status) - heapUse(before);
         runner.done(host);
         try {
             if (entry.status.lastError().isEmpty()) {
@@ -248,15 +237,12 @@ public final class NameWatch implements AutoCloseable {
         return entry.status;
     }
 
-    /**
-     * Computes a name's new status from a DNS answer. IPv4 and IPv6 are updated separately: if the lookup failed for
-     * one family, that family keeps its old addresses.
-     */
+    /** Computes a name's new status. If the lookup failed for one address family, that family keeps its addresses. */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         boolean found = answer.v4() instanceof Result.Found || answer.v6() instanceof Result.Found;
         if (!found) {
-            return failed(before, why(answer), answer);
+            return failed(before, errorText(answer), answer);
         }
         NamedAddresses v4 = after(entry.v4, answer.v4(), answer.isWhole());
         NamedAddresses v6 = after(entry.v6, answer.v6(), answer.isWhole());
@@ -270,30 +256,27 @@ public final class NameWatch implements AutoCloseable {
                 Optional.empty(),
                 answer.refused(),
                 Stream.concat(v4.former().stream(), v6.former().stream()).toList());
-        long more = need(next) - need(before);
-        if (more > 0 && need + more > room.bytes()) {
-            String why = room.shortage(need + more);
+        long more = heapUse(next) - heapUse(before);
+        if (more > 0 && heapUsed + more > room.bytes()) {
+            String error = room.shortage(heapUsed + more);
             if (before.lastError().isEmpty()) {
-                LOG.warn(
-                        "{}: its {} addresses are not used: {}",
-                        before.host(),
-                        next.addresses().size(),
-                        why);
+                int count = next.addresses().size();
+                LOG.warn("{}: its {} addresses are not used: {}", before.host(), count, error);
             }
-            return failed(before, why, answer);
+            return failed(before, error, answer);
         }
         entry.v4 = v4;
         entry.v6 = v6;
         return next;
     }
 
-    private static NameStatus failed(NameStatus before, String why, Answer answer) {
+    private static NameStatus failed(NameStatus before, String error, Answer answer) {
         return new NameStatus(
                 before.host(),
                 before.addresses(),
                 before.lastSuccess(),
                 before.consecutiveFailures() + 1,
-                Optional.of(why),
+                Optional.of(error),
                 answer.refused(),
                 before.former());
     }
@@ -310,29 +293,24 @@ public final class NameWatch implements AutoCloseable {
         return addresses.stream().filter(address -> address.family() == family).toList();
     }
 
-    private static String why(Answer answer) {
+    private static String errorText(Answer answer) {
         if (!answer.refused().isEmpty()) {
             return String.join("; ", answer.refused());
         }
-        return switch (answer.v4()) {
-            case Result.Failed failed -> failed.why();
-            case Result.Nothing _ when answer.v6() instanceof Result.Failed failed -> failed.why();
-            case Result.Nothing none
-            when answer.v6() instanceof Result.Nothing other ->
-                none.why().equals(other.why()) ? none.why() : "the name has no address";
+        return switch (answer) {
+            case Answer(Result.Failed v4, Result _, boolean _) -> v4.why();
+            case Answer(Result _, Result.Failed v6, boolean _) -> v6.why();
+            case Answer(Result.Nothing v4, Result.Nothing v6, boolean _)
+            when v4.why().equals(v6.why()) -> v4.why();
             default -> "the name has no address";
         };
     }
 
     /** Writes the cache file on a background thread. If a write is in progress, another write follows it. */
     private void save() {
-        if (file.isEmpty()) {
-            return;
-        }
         unsaved = true;
-        if (saving.isDone()) {
-            saving = CompletableFuture.runAsync(
-                    () -> write(file.get()), task -> Thread.ofVirtual().start(task));
+        if (file.isPresent() && saving.isDone()) {
+            saving = CompletableFuture.runAsync(() -> write(file.get()), Thread::startVirtualThread);
         }
     }
 

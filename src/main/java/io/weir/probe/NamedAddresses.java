@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The IPv4 or IPv6 addresses that a host name has recently resolved to. Some DNS servers return only a subset in each
@@ -42,19 +43,17 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
                 next.putIfAbsent(known.getKey(), times);
             }
         }
-        return new NamedAddresses(
-                next,
-                next.keySet().stream()
-                        .filter(address -> named.contains(address)
-                                || (isPart && next.getOrDefault(address, MEMORY) == 1 && used.contains(address)))
-                        .toList());
+        List<IpAddress> nextUsed = next.keySet().stream()
+                .filter(address -> named.contains(address)
+                        || (isPart && next.getOrDefault(address, MEMORY) == 1 && used.contains(address)))
+                .toList();
+        return new NamedAddresses(next, nextUsed);
     }
 
     /** Returns the addresses that recent DNS answers contained, but that are no longer in use. */
     List<IpAddress> former() {
-        Set<IpAddress> present = new HashSet<>(used);
-        return missed.keySet().stream()
-                .filter(address -> !present.contains(address))
-                .toList();
+        Set<IpAddress> former = new TreeSet<>(missed.keySet());
+        used.forEach(former::remove);
+        return List.copyOf(former);
     }
 }

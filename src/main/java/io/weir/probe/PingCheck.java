@@ -6,27 +6,20 @@ import java.net.InetAddress;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/**
- * The check {@code :type :ping}. The JDK sends an ICMP echo request if the process has CAP_NET_RAW, and otherwise
- * connects to TCP port 7.
- */
+/** The check {@code :type :ping}. With CAP_NET_RAW the JDK sends an ICMP echo; otherwise it connects to TCP port 7. */
 record PingCheck() implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         InetAddress address = CheckConnection.address(probe.target()).getAddress();
-        FutureTask<Boolean> ping = new FutureTask<>(
-                () -> address.isReachable((int) probe.check().timeout().toMillis()));
+        long timeoutMs = probe.check().timeout().toMillis();
+        FutureTask<Boolean> ping = new FutureTask<>(() -> address.isReachable((int) timeoutMs));
         // Use a platform thread, because the native call would block a virtual thread's carrier thread.
         Thread.ofPlatform().name("weir-ping").daemon().start(ping);
         try {
             return ping.get()
                     ? connection.passed("answers ping")
-                    : new CheckResult.Failed(
-                            CheckError.TIMEOUT,
-                            connection.elapsed(),
-                            "no answer to ping within "
-                                    + probe.check().timeout().toMillis() + " ms");
+                    : connection.failed(CheckError.TIMEOUT, "no answer to ping within " + timeoutMs + " ms");
         } catch (ExecutionException failed) {
             throw new IOException(String.valueOf(failed.getCause()), failed);
         } catch (InterruptedException stopping) {

@@ -66,8 +66,7 @@ record PostgresCheck() implements Check {
             MatchResult header = dialogue.expect(HEADER);
             int length =
                     header.group(2).charAt(0) << Byte.SIZE | header.group(3).charAt(0);
-            String body = dialogue.expect(Pattern.compile("(?s)^.{" + Math.max(0, length - 4) + "}"))
-                    .group();
+            String body = dialogue.read(Math.max(0, length - 4));
             if (types.contains(header.group(1))) {
                 return header.group(1) + body;
             }

@@ -32,11 +32,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         this(target, Optional.empty(), check);
     }
 
-    /**
-     * Creates the check for one address of a configured target.
-     *
-     * @param defaults the default health check, which is used if the target has none of its own
-     */
+    /** Creates the check for one address of a target. {@code defaults} applies if the target has no check. */
     public static Probe of(Target target, Endpoint address, HealthCheck defaults) {
         Optional<String> name = target.destination() instanceof Destination.Named named
                         && TargetSource.of(named).isEmpty()
@@ -47,8 +43,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     /**
      * Returns a copy of this health check that reaches the target in the same way as the given proxy's clients do; see
-     * {@link #way}. If the proxy sends a PROXY protocol header, the check sends one too. If the proxy uses direct
-     * server return, the check connects to the VIP.
+     * {@link #clientPath}. If the proxy sends a PROXY protocol header, the check sends one too. If the proxy uses
+     * direct server return, the check connects to the VIP.
      *
      * <p>This applies only if the check uses a port that the proxy forwards to. A check on any other port probably
      * tests a different service, so it makes a plain connection to the target's address.
@@ -63,11 +59,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return name.isPresent() ? this : new Probe(target, Optional.of(host.replaceFirst("\\.$", "")), check);
     }
 
-    /**
-     * Returns how the check connects. By default, it connects directly. If this probe was created by the method
-     * {@link #behind}, it connects in the same way as the proxy's traffic.
-     */
-    ClientPath way() {
+    /** Returns how the check connects: directly, or like the proxy's traffic if {@link #behind} created this probe. */
+    ClientPath clientPath() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());
         ClientPath path =
@@ -75,7 +68,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         ProxyProtocol version =
                 proxy.flatMap(own -> own.option(ProxyOption.PROXY_PROTOCOL)).orElse(ProxyProtocol.V1);
         return check.proxyProtocol()
-                .map(sends -> path.withHeader(sends ? Optional.of(version) : Optional.empty()))
+                .map(sends ->
+                        new ClientPath(sends ? Optional.of(version) : Optional.empty(), path.detour(), path.proxy()))
                 .orElse(path);
     }
 
@@ -98,7 +92,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                         && target.equals(probe.target)
                         && name.equals(probe.name)
                         && check.equals(probe.check)
-                        && way().equals(probe.way());
+                        && clientPath().equals(probe.clientPath());
     }
 
     @Override

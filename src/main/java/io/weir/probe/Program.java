@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 
 /** Runs a program that {@code :commands} defines. It gets no shell, no input and no inherited environment. */
 public final class Program {
@@ -71,9 +70,8 @@ public final class Program {
         if (!Files.isExecutable(Path.of(words.getFirst()))) {
             throw new IOException(words.getFirst() + " is missing, or this user may not run it");
         }
-        ProcessBuilder builder = new ProcessBuilder(
-                        Stream.concat(Stream.of("setsid"), words.stream()).toList())
-                .redirectErrorStream(true);
+        ProcessBuilder builder = new ProcessBuilder("setsid").redirectErrorStream(true);
+        builder.command().addAll(words);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(environment);

@@ -24,10 +24,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /**
-     * Each new task is offset from the previous one by this fraction of the interval, wrapping around at the end. The
-     * golden ratio spreads any number of tasks evenly over the interval.
-     */
+    /** Successive tasks are offset by this fraction of the interval, which spreads any number of them evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -50,7 +47,6 @@ final class Schedule<K> {
         private long due;
         private long regular;
         private boolean running;
-        private boolean dropped;
 
         Entry(K key, long interval) {
             this.key = key;
@@ -60,35 +56,28 @@ final class Schedule<K> {
 
     /** Sets the tasks and their intervals. A task whose interval is unchanged keeps its schedule. */
     void setTasks(Map<K, Duration> wanted, long now) {
-        entries.values().removeIf(entry -> {
-            entry.dropped = !wanted.containsKey(entry.key);
-            return entry.dropped;
-        });
-        queue.removeIf(entry -> entry.dropped);
+        entries.keySet().retainAll(wanted.keySet());
+        queue.removeIf(entry -> !wanted.containsKey(entry.key));
         wanted.forEach((key, interval) -> {
             Entry<K> known = entries.get(key);
             if (known == null) {
-                add(begin(key, interval.toNanos(), now));
+                add(key, interval.toNanos(), now);
             } else if (known.interval != interval.toNanos()) {
                 queue.remove(known);
-                Entry<K> changed = begin(key, interval.toNanos(), now);
+                Entry<K> changed = add(key, interval.toNanos(), now);
                 changed.running = known.running;
-                add(changed);
             }
         });
     }
 
-    private void add(Entry<K> entry) {
-        entries.put(entry.key, entry);
-        queue.add(entry);
-    }
-
-    private Entry<K> begin(K key, long interval, long now) {
+    private Entry<K> add(K key, long interval, long now) {
         phase = (phase + GOLDEN_RATIO) % 1;
         Entry<K> entry = new Entry<>(key, interval);
         entry.regular = now + (long) (phase * interval);
         entry.due = Math.max(now, nextFirstRun);
         nextFirstRun = entry.due + MIN_SPACING.toNanos();
+        entries.put(key, entry);
+        queue.add(entry);
         return entry;
     }
 
@@ -119,11 +108,7 @@ final class Schedule<K> {
         entry.due = entry.regular + (long) (maxJitter * (2 * random.nextDouble() - 1));
     }
 
-    /**
-     * Marks a task as running, for a run outside its schedule.
-     *
-     * @return false if the task is already running, or is unknown
-     */
+    /** Marks a task as running outside its schedule. Returns false if the task is already running or unknown. */
     boolean begin(K key) {
         Entry<K> entry = entries.get(key);
         if (entry == null || entry.running) {

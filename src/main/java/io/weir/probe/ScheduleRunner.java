@@ -1,5 +1,6 @@
 package io.weir.probe;
 
+import io.weir.model.Interrupts;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -24,10 +25,8 @@ final class ScheduleRunner<K> implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param name the thread's name
      * @param clock the time in nanoseconds
-     * @param begin starts a task. It is called under the lock, must not block, and must lead to a call of {@link
-     *     #done}.
+     * @param begin starts a task. It is called under the lock, must not block, and must lead to {@link #done}
      */
     ScheduleRunner(String name, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
         this.name = name;
@@ -37,7 +36,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
     }
 
     void start() {
-        Thread.ofPlatform().name(name).daemon().start(this::run);
+        Thread.ofPlatform().name(name).daemon().start(() -> Interrupts.await(this::run));
     }
 
     <T> T locked(Supplier<T> work) {
@@ -80,7 +79,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
         return locked(() -> closed);
     }
 
-    private void run() {
+    private void run() throws InterruptedException {
         lock.lock();
         try {
             while (!closed) {
@@ -91,8 +90,6 @@ final class ScheduleRunner<K> implements AutoCloseable {
                     changed.await();
                 }
             }
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
         } finally {
             lock.unlock();
         }

@@ -42,14 +42,14 @@ final class SendExpect {
 
     private final Sender sender;
     private final Receiver receiver;
-    private final BooleanSupplier isOver;
+    private final BooleanSupplier hasExpired;
     private final StringBuilder received = new StringBuilder();
 
-    /** @param isOver whether the check's time has run out */
-    SendExpect(Sender sender, Receiver receiver, BooleanSupplier isOver) {
+    /** @param hasExpired whether the check's time has run out */
+    SendExpect(Sender sender, Receiver receiver, BooleanSupplier hasExpired) {
         this.sender = sender;
         this.receiver = receiver;
-        this.isOver = isOver;
+        this.hasExpired = hasExpired;
     }
 
     SendExpect send(String bytes) throws IOException {
@@ -81,6 +81,10 @@ final class SendExpect {
         }
     }
 
+    String read(int length) throws IOException {
+        return expect(Pattern.compile("(?s)^.{" + length + "}")).group();
+    }
+
     void run(List<CheckOptions.Step> steps) throws IOException {
         for (CheckOptions.Step step : steps) {
             if (step.send().isPresent()) {
@@ -96,23 +100,20 @@ final class SendExpect {
         return new UnexpectedException("an unexpected answer: \"" + printable(received) + "\"");
     }
 
-    /**
-     * Searches the received bytes for the pattern. Aborts at the check's deadline or on a stack overflow, because a
-     * configured pattern can be arbitrarily expensive.
-     */
+    /** A configured pattern can be very expensive, so the search aborts at the deadline or on a stack overflow. */
     private Optional<MatchResult> find(Pattern pattern) throws UnexpectedException {
         try {
-            Matcher matcher = pattern.matcher(new Watched(received.toString(), isOver));
+            Matcher matcher = pattern.matcher(new ExpiringText(received.toString(), hasExpired));
             return matcher.find() ? Optional.of(matcher.toMatchResult()) : Optional.empty();
         } catch (CancellationException | StackOverflowError tooHard) {
             throw new UnexpectedException("the search for the expected pattern did not end: write a simpler one");
         }
     }
 
-    private record Watched(String text, BooleanSupplier isOver) implements CharSequence {
+    private record ExpiringText(String text, BooleanSupplier hasExpired) implements CharSequence {
         @Override
         public char charAt(int index) {
-            if (isOver.getAsBoolean()) {
+            if (hasExpired.getAsBoolean()) {
                 throw new CancellationException();
             }
             return text.charAt(index);

@@ -23,12 +23,9 @@ record StreamCheck() implements Check {
                 steps.stream().anyMatch(step -> step.expect().isPresent()) ? "answered as expected" : "connected");
     }
 
-    /**
-     * Checks only that the target accepts connections. The TCP handshake is completed only if a PROXY header must be
-     * sent.
-     */
+    /** Checks only that the target accepts connections. Completes the TCP handshake only to send a PROXY header. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
-        if (probe.way().header().isEmpty()) {
+        if (probe.clientPath().header().isEmpty()) {
             connection.halfOpen(probe);
             return connection.passed("connected");
         }

@@ -16,10 +16,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Performs the TLS handshake of a health check. With {@code :verify-tls}, the certificate must come from an authority
- * that the JDK trusts. Without that option, any certificate is accepted.
- */
+/** TLS for health checks. Certificates are verified, against the JDK's authorities, only with {@code :verify-tls}. */
 final class Tls {
 
     private final Supplier<SSLContext> verifying;
@@ -57,12 +54,8 @@ final class Tls {
         return trusting;
     }
 
-    /**
-     * Performs the TLS handshake on an open connection. SNI is sent only if the check has a host name, because RFC 6066
-     * does not allow addresses. If certificates are verified, the certificate must match the name or the address.
-     */
-    SSLSocket over(Socket socket, Probe probe, CheckConnection connection) throws IOException {
-        connection.enter(CheckConnection.Phase.TLS_HANDSHAKE);
+    /** Performs the TLS handshake. A verified certificate must match the check's host name or address. */
+    SSLSocket handshake(Socket socket, Probe probe) throws IOException {
         boolean verify = probe.check().verifyTls();
         String peer = probe.tlsPeer();
         SSLSocket secured = (SSLSocket) context(verify)
@@ -78,16 +71,12 @@ final class Tls {
         return secured;
     }
 
-    /**
-     * Returns the server name to send as SNI. The list is empty for an IP address, and for a name with an underscore.
-     * DNS allows underscores, but SNI (RFC 6066) does not.
-     */
+    /** Returns the SNI name. RFC 6066 allows neither an IP address nor, unlike DNS, a name with an underscore. */
     private static List<SNIServerName> serverNames(String peer) {
         boolean isName = !peer.contains(":") && !peer.matches("(.*\\.)?[0-9]+");
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();
     }
 
-    /** A trust manager that accepts any certificate, for checks without {@code :verify-tls}. */
     private static final class AcceptAll extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}

@@ -6,10 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * The check {@code :type :udp}. If no response is expected, the check fails only on an ICMP error. With UDP, that error
- * is the only sign that no server is listening.
- */
+/** The check {@code :type :udp}. If no response is expected, only an ICMP error shows that no server listens. */
 record UdpCheck() implements Check {
     private static final Pattern ANYTHING = Pattern.compile("(?s).");
 
@@ -17,10 +14,8 @@ record UdpCheck() implements Check {
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         List<CheckOptions.Step> steps = probe.check().options().steps();
         SendExpect dialogue = connection.datagrams(probe);
-        if (steps.stream()
-                .limit(1)
-                .flatMap(step -> step.send().stream())
-                .allMatch(first -> first.bytes().length == 0)) {
+        var first = steps.stream().findFirst().flatMap(CheckOptions.Step::send);
+        if (first.isEmpty() || first.get().bytes().length == 0) {
             dialogue.send("\n"); // a connected Java socket cannot send an empty datagram
         }
         dialogue.run(steps);

@@ -68,7 +68,7 @@ class ProxyHeaderTest {
             String ofProxy, String keys, ProxyProtocol sent) {
         Probe probe = new Probe(Endpoint.of("10.0.0.1", 8080), Edns.check(keys));
 
-        assertThat(probe.behind(proxy(ofProxy)).way().header()).isEqualTo(Optional.ofNullable(sent));
+        assertThat(probe.behind(proxy(ofProxy)).clientPath().header()).isEqualTo(Optional.ofNullable(sent));
     }
 
     @Test
@@ -115,7 +115,10 @@ class ProxyHeaderTest {
                 false);
         Probe probe = new Probe(target, usual);
 
-        assertThat(new Probe(target, elsewhere).behind(proxy(":v1")).way().header())
+        assertThat(new Probe(target, elsewhere)
+                        .behind(proxy(":v1"))
+                        .clientPath()
+                        .header())
                 .isEmpty();
         assertThat(probe.behind(proxy(":v1")))
                 .isEqualTo(probe.behind(proxy(":v1")))
