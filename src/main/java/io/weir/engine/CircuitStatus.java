@@ -1,6 +1,7 @@
 package io.weir.engine;
 
 import io.weir.policy.Circuit;
+import io.weir.policy.Trial;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -29,13 +30,9 @@ public record CircuitStatus(State state, double errorRate, String why, OptionalL
                 new CircuitStatus(State.CLOSED, closed.window().total().errorRate(), "", OptionalLong.empty(), false);
             case Circuit.Open open ->
                 new CircuitStatus(State.OPEN, 0, open.why(), OptionalLong.of(open.since()), open.held());
-            case Circuit.HalfOpen halfOpen ->
+            case Circuit.HalfOpen(Trial trial, long _) ->
                 new CircuitStatus(
-                        State.HALF_OPEN,
-                        halfOpen.trial().seen().errorRate(),
-                        "on trial",
-                        OptionalLong.of(halfOpen.trial().since()),
-                        false);
+                        State.HALF_OPEN, trial.seen().errorRate(), "on trial", OptionalLong.of(trial.since()), false);
         };
     }
 }

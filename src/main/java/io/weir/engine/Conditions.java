@@ -48,9 +48,7 @@ public record Conditions(
     }
 
     public boolean isDrained(ProxyTarget target) {
-        return Optional.ofNullable(drains.get(target))
-                .map(Drain::withholdsWeight)
-                .orElse(false);
+        return drains.get(target) instanceof Drain drain && drain.withholdsWeight();
     }
 
     public CircuitStatus circuit(ProxyTarget target) {

@@ -46,23 +46,20 @@ public record DrainStatus(
 
     public static DrainStatus of(ProxyTarget target, Drain drain) {
         Drain.Course course = drain.course();
+        State state = switch (drain) {
+            case Drain.Draining _ -> State.DRAINING;
+            case Drain.Completed _ -> State.COMPLETED;
+            case Drain.TimedOut _ -> State.TIMEOUT;
+            case Drain.Cancelled _ -> State.CANCELLED;
+        };
         return new DrainStatus(
                 target,
-                state(drain),
+                state,
                 course.since(),
                 drain.endedAt(),
                 course.timeout(),
                 course.current(),
                 course.initial(),
                 course.uncounted());
-    }
-
-    private static State state(Drain drain) {
-        return switch (drain) {
-            case Drain.Draining draining -> State.DRAINING;
-            case Drain.Completed completed -> State.COMPLETED;
-            case Drain.TimedOut timedOut -> State.TIMEOUT;
-            case Drain.Cancelled cancelled -> State.CANCELLED;
-        };
     }
 }

@@ -51,13 +51,9 @@ public sealed interface Notice {
 
     /** Creates a notice for each change of a target's health, override, circuit or drain between two snapshots. */
     static List<Notice> between(Conditions before, Conditions after) {
-        if (before == after) {
-            return List.of();
-        }
         List<Notice> notices = new ArrayList<>();
         for (ProxyTarget target : Conditions.differing(before.health(), after.health())) {
-            HealthStatus health = after.health().get(target);
-            if (health != null) {
+            if (after.health().get(target) instanceof HealthStatus health) {
                 notices.add(new HealthNotice(target, health.status(), health.text()));
             }
         }

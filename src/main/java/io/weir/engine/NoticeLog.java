@@ -1,6 +1,7 @@
 package io.weir.engine;
 
 import io.weir.model.Plural;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
@@ -25,27 +26,20 @@ public final class NoticeLog {
     }
 
     public static void start(Scheduler scheduler, Subscription<Notice> notices) {
-        NoticeLog log = new NoticeLog(notices);
-        scheduler.consume("notices", notices, notice -> {
-            write(notice);
-            log.logLost();
-        });
+        scheduler.consume("notices", notices, new NoticeLog(notices)::write);
     }
 
-    private void logLost() {
-        long now = notices.lost();
-        if (now > lost) {
-            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(now - lost, "change"));
-            lost = now;
-        }
-    }
-
-    private static void write(Notice notice) {
+    private void write(Notice notice) {
         Line line = line(notice);
         if (line.isWarning()) {
             LOG.warn(line.text());
         } else if (!line.text().isEmpty()) {
             LOG.info(line.text());
+        }
+        long total = notices.lost();
+        if (total > lost) {
+            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(total - lost, "change"));
+            lost = total;
         }
     }
 
@@ -55,46 +49,39 @@ public final class NoticeLog {
     static Line line(Notice notice) {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) -> {
-                boolean isWarning = status == HealthTrack.Status.UNHEALTHY;
-                yield new Line(
-                        isWarning, "target " + target + " is " + word(status) + (isWarning ? because(error) : ""));
+                boolean isDown = status == HealthTrack.Status.UNHEALTHY;
+                yield new Line(isDown, "target " + target + " is " + word(status) + (isDown ? because(error) : ""));
             }
+            case Notice.ForcedNotice(var target, var healthy)
+            when healthy.isEmpty() -> new Line(false, "target " + target + " follows its health checks again");
             case Notice.ForcedNotice(var target, var healthy) ->
-                new Line(
-                        false,
-                        "target " + target
-                                + healthy.map(is -> " is declared " + (is ? "healthy" : "unhealthy"))
-                                        .orElse(" follows its health checks again"));
-            case Notice.CircuitNotice(var target, var from, var to) -> {
-                boolean isWarning = to.state() == CircuitStatus.State.OPEN;
-                yield new Line(
-                        isWarning, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
+                new Line(false, "target " + target + " is declared " + (healthy.get() ? "healthy" : "unhealthy"));
+            case Notice.CircuitNotice(var target, CircuitStatus _, var to) -> {
+                boolean isOpen = to.state() == CircuitStatus.State.OPEN;
+                yield new Line(isOpen, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
             }
-            case Notice.DrainNotice(var target, var status)
-            when status.timeout().isZero() && status.state() == DrainStatus.State.DRAINING ->
-                new Line(
-                        true,
-                        "target " + target + " is replaced by a backup, and stays out until 'weir undrain "
-                                + target.endpoint() + "'");
-            case Notice.DrainNotice(var target, var status) -> {
-                boolean isWarning = status.state() == DrainStatus.State.TIMEOUT;
-                yield new Line(
-                        isWarning,
-                        "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
-                                + Plural.of(status.initial(), "connection") + " left");
-            }
+            case Notice.DrainNotice(var target, var status) -> drainLine(target, status);
             // MembershipLog already logs changes of cluster members.
             case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, "");
-            case Notice.VipNotice(var instance, var role, var was) ->
-                new Line(
-                        role instanceof VipRole.Fault,
-                        "VRRP instance " + instance + " is " + role.word() + " here"
-                                + (was.isEmpty() ? "" : ", " + was));
+            case Notice.VipNotice(var instance, var role, var previous) -> {
+                String text = "VRRP instance " + instance + " is " + role.word() + " here";
+                yield new Line(role instanceof VipRole.Fault, previous.isEmpty() ? text : text + ", " + previous);
+            }
         };
     }
 
-    private static String because(String why) {
-        return why.isEmpty() ? "" : ": " + why;
+    private static Line drainLine(ProxyTarget target, DrainStatus status) {
+        if (status.timeout().isZero() && status.state() == DrainStatus.State.DRAINING) {
+            String command = "'weir undrain " + target.endpoint() + "'";
+            return new Line(true, "target " + target + " is replaced by a backup, and stays out until " + command);
+        }
+        String left = status.current() + " of " + Plural.of(status.initial(), "connection") + " left";
+        boolean isWarning = status.state() == DrainStatus.State.TIMEOUT;
+        return new Line(isWarning, "drain of target " + target + ": " + word(status.state()) + ", " + left);
+    }
+
+    private static String because(String reason) {
+        return reason.isEmpty() ? "" : ": " + reason;
     }
 
     private static String word(Enum<?> value) {

@@ -5,10 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * Thrown when a command contradicts the current state. Nothing has changed. The message is one line that can be shown
- * to the operator.
- */
+/** A command contradicts the current state, and has changed nothing. The message is one line for the operator. */
 public final class RefusedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

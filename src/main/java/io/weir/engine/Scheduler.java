@@ -16,8 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs background tasks until it is closed. If a task throws an exception, the exception is logged and the task runs
- * again.
+ * Runs background tasks until it is closed. A task's exception is logged, and the task runs again.
  *
  * <p>Each task has its own platform thread, so a blocked task delays no other task. This thread inherits the network
  * namespace of the caller that adds the task. A pooled or virtual thread would not inherit it.
@@ -56,12 +55,8 @@ public final class Scheduler implements AutoCloseable {
 
     /** Passes each event of a subscription to a consumer. A failure does not delay the next event. */
     public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
-        return add(
-                name,
-                NO_DELAY,
-                Duration.ZERO,
-                () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer),
-                true);
+        Task consumeNext = () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer);
+        return add(name, NO_DELAY, Duration.ZERO, consumeNext, true);
     }
 
     private synchronized Scheduler add(

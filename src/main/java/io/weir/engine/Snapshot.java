@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -94,8 +95,8 @@ public record Snapshot(
             }
             // A change usually replaces few of a proxy's groups, so skip the identical groups at both ends.
             int start = 0;
-            int end = 1 + routes.size() + sniRoutes.size();
-            int otherEnd = 1 + other.routes.size() + other.sniRoutes.size();
+            int end = groupCount();
+            int otherEnd = other.groupCount();
             while (start < Math.min(end, otherEnd) && group(start) == other.group(start)) {
                 start++;
             }
@@ -104,6 +105,10 @@ public record Snapshot(
                 otherEnd--;
             }
             return weights(start, end).equals(other.weights(start, otherEnd));
+        }
+
+        private int groupCount() {
+            return 1 + routes.size() + sniRoutes.size();
         }
 
         /** Returns the element of {@link #groups} at this index. */
@@ -134,13 +139,9 @@ public record Snapshot(
 
         /** Returns one list of targets per group: first the default group, then source routes, then SNI routes. */
         public Stream<List<TargetStatus>> groups() {
-            return routes.isEmpty() && sniRoutes.isEmpty()
+            return groupCount() == 1
                     ? Stream.of(targets)
-                    : Stream.concat(
-                            Stream.of(targets),
-                            Stream.concat(
-                                    routes.stream().map(RouteStatus::targets),
-                                    sniRoutes.stream().map(SniRouteStatus::targets)));
+                    : IntStream.range(0, groupCount()).mapToObj(this::group);
         }
 
         public Stream<Endpoint> endpoints() {
@@ -191,15 +192,8 @@ public record Snapshot(
      * new snapshot reuses the previous snapshot's objects if only counters have changed.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
-        if (proxies.size() != others.size()) {
-            return false;
-        }
-        for (int i = 0; i < proxies.size(); i++) {
-            if (proxies.get(i) != others.get(i)) {
-                return false;
-            }
-        }
-        return true;
+        return proxies.size() == others.size()
+                && IntStream.range(0, others.size()).allMatch(i -> proxies.get(i) == others.get(i));
     }
 
     /**
@@ -221,11 +215,7 @@ public record Snapshot(
                 known -> new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), known));
     }
 
-    /**
-     * Finds the targets that match a name, which may be an IP address, a host name or a target's configured name.
-     *
-     * @param proxy the proxy to search; empty for all
-     */
+    /** Finds targets by IP address, host name or configured name. An empty {@code proxy} searches all proxies. */
     public List<Endpoint> targetsCalled(String name, Optional<String> proxy) {
         Set<Endpoint> found = new TreeSet<>();
         for (ProxyStatus status : proxies) {
@@ -234,7 +224,7 @@ public record Snapshot(
                 status.groups().forEach(targets -> {
                     Group group = groups.next();
                     targets.stream()
-                            .filter(target -> isCalled(name, group, target))
+                            .filter(target -> hasName(name, group, target))
                             .forEach(target -> target.endpoint().ifPresent(found::add));
                 });
             }
@@ -242,7 +232,7 @@ public record Snapshot(
         return List.copyOf(found);
     }
 
-    private static boolean isCalled(String name, Group group, TargetStatus target) {
+    private static boolean hasName(String name, Group group, TargetStatus target) {
         return group.options(target.target()).name().filter(name::equals).isPresent()
                 || target.target().destination() instanceof Destination.Named named
                         && (named.host().equals(name) || named.text().equals(name))

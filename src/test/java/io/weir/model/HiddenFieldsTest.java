@@ -45,7 +45,7 @@ class HiddenFieldsTest {
             Map.entry(Probe.class, List.of("HealthChecks", "ProbeRoutes")),
             Map.entry(BgpStatus.class, List.of("Announcer", "Bird")),
             Map.entry(Connections.Page.class, List.of()),
-            Map.entry(Snapshot.ProxyStatus.class, List.of("SnapshotBuilder")),
+            Map.entry(Snapshot.ProxyStatus.class, List.of("ProxyParts$ProxyPlanner")),
             Map.entry(Snapshot.RouteStatus.class, List.of("ProxyParts$ProxyPlanner")),
             Map.entry(Snapshot.SniRouteStatus.class, List.of("ProxyParts$ProxyPlanner")));
 

@@ -10,13 +10,13 @@ import io.weir.policy.Cause;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.Exclusion;
-import io.weir.policy.HealthTrack;
+import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.Recovery;
 import io.weir.policy.UnhealthyOrigin;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
 
@@ -26,8 +26,7 @@ import java.util.Set;
  * @param halfOpenShare the fraction of its weight that the target gets while its circuit is half-open
  * @param recoveryPercent the percentage of its weight that the target gets during slow start; otherwise 100
  * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt REPORTED if the target counts as unhealthy only because a peer says so, UNCHECKED if it still awaits its
- *     first health check, and otherwise NONE
+ * @param doubt whether the target is only presumed unhealthy, and why
  */
 public record Adjustment(
         List<Exclusion> exclusions,
@@ -63,61 +62,53 @@ public record Adjustment(
 
     /** Computes an adjustment for each target whose current weight differs from its configured weight. */
     static Map<ProxyTarget, Adjustment> all(Conditions conditions, CheckResults checks, Desired desired, long now) {
-        Set<ProxyTarget> adjusted = ConditionCopies.adjusted(conditions);
-        checks.own().forEach((target, result) -> {
-            if (result.status() == HealthTrack.Status.UNKNOWN) {
-                adjusted.add(target);
-            }
-        });
+        Set<ProxyTarget> adjusted = StateMaps.keys(checks.own(), own -> own.status() == Status.UNKNOWN);
+        adjusted.addAll(StateMaps.unhealthy(conditions));
+        adjusted.addAll(conditions.forced().keySet());
+        adjusted.addAll(conditions.circuits().keySet());
+        adjusted.addAll(conditions.drains().keySet());
+        adjusted.addAll(conditions.backSince().keySet());
         if (adjusted.isEmpty()) {
             return Map.of();
         }
         Map<String, CircuitBreaker> breakers = TargetFold.breakers(desired);
+        Duration step = desired.settings().control().health().recoveryStep();
         Map<ProxyTarget, Adjustment> all = new HashMap<>();
         for (ProxyTarget target : adjusted) {
-            CircuitBreaker breaker = breakers.get(target.proxy());
-            if (breaker != null) {
-                UnhealthyOrigin doubt =
-                        conditions.forced().containsKey(target) ? UnhealthyOrigin.NONE : checks.doubt(target);
-                Candidate candidate = candidate(target, conditions, checks, breaker, desired, now);
-                candidate = doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
-                List<Exclusion> exclusions = candidate.exclusions();
-                boolean keepsDatagrams = conditions.drains().get(target) instanceof Drain.Draining
-                        && exclusions.equals(List.of(Exclusion.DRAINED));
-                Adjustment adjustment = new Adjustment(
-                        exclusions, candidate.halfOpenShare(), candidate.recoveryPercent(), keepsDatagrams, doubt);
-                if (!adjustment.equals(NONE)) {
-                    all.put(target, adjustment);
-                }
+            if (breakers.get(target.proxy()) instanceof CircuitBreaker breaker) {
+                all.put(target, of(target, conditions, checks, breaker, step, now));
             }
         }
+        all.values().removeIf(NONE::equals);
         return Map.copyOf(all);
     }
 
-    private static Candidate candidate(
+    private static Adjustment of(
             ProxyTarget target,
             Conditions conditions,
             CheckResults checks,
             CircuitBreaker breaker,
-            Desired desired,
+            Duration recoveryStep,
             long now) {
-        Candidate candidate = Candidate.of(1);
+        Circuit circuit = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
+        Candidate candidate = circuit.applied(Candidate.of(1), breaker, now);
         Drain drain = conditions.drains().get(target);
         if (drain != null && drain.withholdsWeight()) {
             candidate = candidate.excluded(drain.isFailover() ? Exclusion.FAILED_OVER : Exclusion.DRAINED);
         }
-        Optional<Boolean> forced = Optional.ofNullable(conditions.forced().get(target));
-        Optional<HealthStatus> health = Optional.ofNullable(conditions.health().get(target));
-        if (forced.isPresent() && !forced.get()) {
+        Boolean forced = conditions.forced().get(target);
+        HealthStatus health = conditions.health().get(target);
+        if (forced != null && !forced) {
             candidate = candidate.excluded(Exclusion.ADMINISTRATIVELY_DOWN);
-        } else if (forced.isEmpty() && health.isPresent() && health.get().status() == HealthTrack.Status.UNHEALTHY) {
-            candidate = candidate.excluded(Exclusion.unhealthy(checks.text(target, health.get())));
+        } else if (forced == null && health != null && health.status() == Status.UNHEALTHY) {
+            candidate = candidate.excluded(Exclusion.unhealthy(checks.text(target, health)));
         }
-        candidate = conditions.circuits().getOrDefault(target, Circuit.CLOSED).applied(candidate, breaker, now);
+        UnhealthyOrigin doubt = forced == null ? checks.doubt(target) : UnhealthyOrigin.NONE;
+        candidate = doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
+        List<Exclusion> exclusions = candidate.exclusions();
+        boolean keepsDatagrams = drain instanceof Drain.Draining && exclusions.equals(List.of(Exclusion.DRAINED));
         Long since = conditions.backSince().get(target);
-        return since == null
-                ? candidate
-                : candidate.recovering(Recovery.percent(
-                        since, desired.settings().control().health().recoveryStep(), now));
+        int percent = since == null ? 100 : Recovery.percent(since, recoveryStep, now);
+        return new Adjustment(exclusions, candidate.halfOpenShare(), percent, keepsDatagrams, doubt);
     }
 }

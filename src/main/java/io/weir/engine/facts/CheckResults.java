@@ -62,8 +62,7 @@ public record CheckResults(
 
     /** Returns the error of a target's failed health check, with the name of the peer if a peer ran the check. */
     public String text(ProxyTarget target, HealthStatus health) {
-        return health.text(peer ->
-                Optional.ofNullable(reports.get(target)).map(Report::peerName).orElse(peer.name()));
+        return health.text(peer -> reports.get(target) instanceof Report report ? report.peerName : peer.name());
     }
 
     UnhealthyOrigin doubt(ProxyTarget target) {
@@ -71,9 +70,8 @@ public record CheckResults(
         if (report != null && report.awaitsCheck) {
             return is(target, Status.HEALTHY) ? UnhealthyOrigin.REPORTED : UnhealthyOrigin.NONE;
         }
-        return is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand())
-                ? UnhealthyOrigin.UNCHECKED
-                : UnhealthyOrigin.NONE;
+        boolean isUnchecked = is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand());
+        return isUnchecked ? UnhealthyOrigin.UNCHECKED : UnhealthyOrigin.NONE;
     }
 
     /** Returns the result of this node's own health checks of the target, or UNKNOWN if there is none. */
@@ -86,8 +84,7 @@ public record CheckResults(
     }
 
     boolean is(ProxyTarget target, Status status) {
-        HealthStatus here = own.get(target);
-        return here != null && here.status() == status;
+        return own.get(target) instanceof HealthStatus result && result.status() == status;
     }
 
     /** Returns the failures that peers have reported and that this node must verify with an immediate check. */
@@ -101,10 +98,7 @@ public record CheckResults(
         return failures;
     }
 
-    /**
-     * Whether this node may leave a target's health checks to its peers. True if this node considers the target healthy
-     * and no peer reports a failed check.
-     */
+    /** Whether the target is healthy here and no peer reports a failed check. Its checks may then be left to peers. */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
@@ -124,10 +118,14 @@ public record CheckResults(
         return own.isEmpty() && reports.isEmpty();
     }
 
+    CheckResults withReports(Map<ProxyTarget, Report> other) {
+        return new CheckResults(own, localFaults, other);
+    }
+
     CheckResults only(Predicate<ProxyTarget> kept) {
         return new CheckResults(
-                ConditionCopies.only(own, kept),
+                StateMaps.only(own, kept),
                 localFaults.stream().filter(kept).collect(Collectors.toSet()),
-                ConditionCopies.only(reports, kept));
+                StateMaps.only(reports, kept));
     }
 }

@@ -47,10 +47,7 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /**
-     * Creates the update to apply when this node stops sharing some kinds of state, such as health or drains, with its
-     * peers. The update makes the engine forget the peers' reports of those kinds.
-     */
+    /** Creates the update that discards the peers' reports of the kinds of state that this node no longer shares. */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,
@@ -90,29 +87,29 @@ public record ClusterUpdate(
         forgotten.addAll(unshared);
         return new ClusterUpdate(
                 self,
-                both(Kind.HEALTH, before.health, health),
-                both(Kind.CIRCUIT, before.circuits, circuits),
-                both(Kind.DRAIN, before.drains, drains),
-                both(Kind.FORCED, before.forced, forced),
-                both(Kind.DRAIN, before.counts, counts),
+                merged(Kind.HEALTH, before.health, health),
+                merged(Kind.CIRCUIT, before.circuits, circuits),
+                merged(Kind.DRAIN, before.drains, drains),
+                merged(Kind.FORCED, before.forced, forced),
+                merged(Kind.DRAIN, before.counts, counts),
                 connections,
                 draining.or(() -> before.draining),
                 forgotten,
                 health.isEmpty() && circuits.isEmpty() ? before.names : names);
     }
 
-    private <V> Map<ProxyTarget, V> both(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
-        return unshared.contains(kind) ? later : ConditionCopies.merged(earlier, later);
+    private <V> Map<ProxyTarget, V> merged(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
+        return unshared.contains(kind) ? later : StateMaps.merged(earlier, later);
     }
 
     ClusterUpdate only(Predicate<ProxyTarget> known) {
         return new ClusterUpdate(
                 self,
-                ConditionCopies.only(health, known),
-                ConditionCopies.only(circuits, known),
-                ConditionCopies.only(drains, known),
-                ConditionCopies.only(forced, known),
-                ConditionCopies.only(counts, known),
+                StateMaps.only(health, known),
+                StateMaps.only(circuits, known),
+                StateMaps.only(drains, known),
+                StateMaps.only(forced, known),
+                StateMaps.only(counts, known),
                 connections,
                 draining,
                 unshared,

@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -31,30 +32,20 @@ final class ConfigValidation {
 
     private ConfigValidation() {}
 
-    /**
-     * Validates a configuration and returns it.
-     *
-     * @param state the state before the change. Proxies that have not changed are not validated again
-     * @throws RefusedException with the first problem
-     */
+    /** Validates a configuration and returns it. Proxies that are unchanged since {@code state} are skipped. */
     static Desired checked(Desired desired, State state) {
-        List<Proxy> before = state.desired().map(Desired::proxies).orElse(List.of());
-
-        Map<String, Proxy> named = before.stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
-        Predicate<Proxy> isFresh = proxy -> named.get(proxy.name()) != proxy;
-        List<Proxy> fresh = desired.proxies().stream().filter(isFresh).toList();
-        fresh.forEach(ConfigValidation::refuseSniWithoutTcp);
-        refuseAgainstPoolRules(desired, state, isFresh);
-        Rules.check(
-                desired.proxies(),
-                desired.settings(),
-                proxy -> Optional.ofNullable(named.get(proxy.name())),
-                contradiction -> {
-                    throw refusal(contradiction, desired.proxies());
-                });
-        fresh.forEach(proxy -> refuseUnresolved(proxy, Optional.ofNullable(named.get(proxy.name())), state.observed()));
+        Map<String, Proxy> named = state.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
+        Function<Proxy, Optional<Proxy>> previous = proxy -> Optional.ofNullable(named.get(proxy.name()));
+        Predicate<Proxy> isChanged = proxy -> named.get(proxy.name()) != proxy;
+        List<Proxy> changed = desired.proxies().stream().filter(isChanged).toList();
+        changed.forEach(ConfigValidation::refuseSniWithoutTcp);
+        refuseAgainstPoolRules(desired, state, isChanged);
+        Rules.check(desired.proxies(), desired.settings(), previous, contradiction -> {
+            throw new RefusedException(reason(contradiction), message(contradiction, desired.proxies()));
+        });
+        changed.forEach(proxy -> refuseUnresolved(proxy, previous.apply(proxy), state.observed()));
         if (!(state.observed().names().isEmpty() && state.observed().sources().isEmpty())
-                && fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
+                && changed.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
             refuseTooManyAddresses(desired, state.observed());
         }
         return desired;
@@ -70,17 +61,14 @@ final class ConfigValidation {
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
         for (ProxyOption<Optional<Prefixes>> option : LISTS) {
-            Optional<Prefixes> named = proxy.option(option).filter(list -> !list.isRead());
-            if (named.isPresent()) {
-                Prefixes read = state.desired().stream()
-                        .flatMap(desired -> desired.proxies().stream())
+            if (proxy.option(option).orElse(null) instanceof Prefixes named && !named.isRead()) {
+                Prefixes read = state.proxies().stream()
                         .flatMap(running -> LISTS.stream().flatMap(each -> running.option(each).stream()))
-                        .filter(list -> list.file().equals(named.get().file()))
+                        .filter(list -> list.file().equals(named.file()))
                         .findFirst()
                         .orElseThrow(() -> new RefusedException(
                                 Reason.INVALID_GROUP,
-                                "proxy '" + proxy.name() + "': only the configuration file may name the file "
-                                        + named.get()
+                                "proxy '" + proxy.name() + "': only the configuration file may name the file " + named
                                         + ": write it there and run 'weir reload', or send the prefixes"));
                 result = result.with(option, Optional.empty()).with(option, Optional.of(read));
             }
@@ -113,16 +101,14 @@ final class ConfigValidation {
      * Checks the {@link PoolRules} for each changed proxy, or for all proxies if the global settings have changed. A
      * proxy with session persistence or access lists is always checked, as a change to another proxy can affect it.
      */
-    private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isFresh) {
-        boolean hasSameSettings = state.desired()
-                .filter(before -> before.settings() == desired.settings())
-                .isPresent();
+    private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isChanged) {
+        boolean hasSameSettings = state.desired().isPresent() && state.settings() == desired.settings();
         PoolRules rules = new PoolRules(desired.settings());
-        rules.addressHookError().ifPresent(why -> {
-            throw new RefusedException(Reason.UNSUPPORTED, ":address-hook: " + why);
+        rules.addressHookError().ifPresent(error -> {
+            throw new RefusedException(Reason.UNSUPPORTED, ":address-hook: " + error);
         });
         for (Proxy proxy : desired.proxies()) {
-            if (!hasSameSettings || isFresh.test(proxy) || PoolRules.dependsOnOthers(proxy)) {
+            if (!hasSameSettings || isChanged.test(proxy) || PoolRules.dependsOnOthers(proxy)) {
                 rules.violations(proxy).stream().findFirst().ifPresent(found -> {
                     throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + found.text());
                 });
@@ -149,41 +135,38 @@ final class ConfigValidation {
         }
     }
 
-    private static RefusedException refusal(Contradiction contradiction, List<Proxy> proxies) {
-        String proxy = "proxy '" + proxies.get(contradiction.proxy()).name() + "'";
+    private static Reason reason(Contradiction contradiction) {
         return switch (contradiction) {
-            case Contradiction.NameTaken _ -> new RefusedException(Reason.DUPLICATE_NAME, proxy + " already exists");
+            case Contradiction.NameTaken _ -> Reason.DUPLICATE_NAME;
+            case Contradiction.ListenerTaken _ -> Reason.LISTENER_CONFLICT;
+            case Contradiction.RouteUnreachable _ -> Reason.INVALID_ROUTE;
+            case Contradiction.SourceTaken _, Contradiction.SniNameTaken _ -> Reason.DUPLICATE_ROUTE;
+            default -> Reason.INVALID_GROUP;
+        };
+    }
+
+    private static String message(Contradiction contradiction, List<Proxy> proxies) {
+        String name = proxies.get(contradiction.proxy()).name();
+        String proxy = "proxy '" + name + "'";
+        return switch (contradiction) {
+            case Contradiction.NameTaken _ -> proxy + " already exists";
             case Contradiction.ListenerTaken taken ->
-                new RefusedException(
-                        Reason.LISTENER_CONFLICT,
-                        "proxies '" + proxies.get(taken.first()).name() + "' and '"
-                                + proxies.get(taken.proxy()).name() + "' both listen on " + text(taken.listener()));
+                "proxies '" + proxies.get(taken.first()).name() + "' and '" + name + "' both listen on "
+                        + text(taken.listener());
             case Contradiction.RouteUnreachable route ->
-                new RefusedException(
-                        Reason.INVALID_ROUTE,
-                        proxy + ": clients from " + route.source().text()
-                                + " never reach the VIP, which is of the other family");
+                proxy + ": clients from " + route.source().text()
+                        + " never reach the VIP, which is of the other family";
             case Contradiction.SourceTaken taken ->
-                new RefusedException(
-                        Reason.DUPLICATE_ROUTE,
-                        proxy + " has two routes for " + taken.source().text());
+                proxy + " has two routes for " + taken.source().text();
             case Contradiction.SniNameTaken taken ->
-                new RefusedException(
-                        Reason.DUPLICATE_ROUTE,
-                        proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it");
+                proxy + " would have two routes for " + taken.hostname() + "; replace the first, or remove it";
             case Contradiction.WrongSum _ -> throw new IllegalStateException("weights are relative");
-            case Contradiction.TargetTwice _ ->
-                new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
+            case Contradiction.TargetTwice _ -> proxy + " has a target twice in one group";
             case Contradiction.FamilyUnserved unserved ->
-                new RefusedException(
-                        Reason.INVALID_GROUP,
-                        proxy + ": no target has the address family of its clients, " + unserved.clients());
-            case Contradiction.LinkLocal target ->
-                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
-            case Contradiction.NoPort target ->
-                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
-            case Contradiction.Loopback target ->
-                new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
+                proxy + ": no target has the address family of its clients, " + unserved.clients();
+            case Contradiction.LinkLocal target -> proxy + ": " + target.text();
+            case Contradiction.NoPort target -> proxy + ": " + target.text();
+            case Contradiction.Loopback target -> proxy + ": " + target.text();
         };
     }
 

@@ -31,10 +31,7 @@ final class ConfiguredTargets {
                 .collect(Collectors.toSet());
     }
 
-    /**
-     * Returns the targets that a configuration change removes. Only changed proxies and routes are compared, because
-     * there may be very many targets.
-     */
+    /** Returns the targets that a configuration change removes. For speed, compares only changed proxies and routes. */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());
         Map<String, Proxy> changed = new HashMap<>();
@@ -46,9 +43,7 @@ final class ConfiguredTargets {
         Set<ProxyTarget> removed = new HashSet<>();
         for (Proxy proxy : Alignment.missing(before.proxies(), positions)) {
             Optional<Proxy> now = Optional.ofNullable(changed.get(proxy.name()));
-            for (Endpoint endpoint : gone(proxy, now, observed)) {
-                removed.add(new ProxyTarget(proxy.name(), endpoint));
-            }
+            gone(proxy, now, observed).forEach(endpoint -> removed.add(new ProxyTarget(proxy.name(), endpoint)));
         }
         return removed;
     }

@@ -5,7 +5,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
 import io.weir.policy.Drain;
-import io.weir.policy.HealthTrack;
+import io.weir.policy.HealthTrack.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,30 +17,21 @@ public final class Decisions {
 
     private Decisions() {}
 
-    /**
-     * Converts check results to messages for peers. If this host has no route to a target, the message says that the
-     * target was not checked.
-     */
+    /** Converts check results to messages for peers. A target that this host cannot route to counts as unchecked. */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
-        changed.targets().forEach((target, result) -> {
-            if (result.isEmpty() || result.get().isLocalFault()) {
+        changed.targets().forEach((target, change) -> {
+            Event.HealthChanged.Checked result = change.orElse(null);
+            if (result == null || result.isLocalFault()) {
                 decisions.add(new Decision.Unchecked(target));
-            } else if (result.get().status() != HealthTrack.Status.UNKNOWN) {
-                decisions.add(new Decision.Checked(
-                        target,
-                        result.get().status() == HealthTrack.Status.HEALTHY,
-                        result.get().error()));
+            } else if (result.status() != Status.UNKNOWN) {
+                decisions.add(new Decision.Checked(target, result.status() == Status.HEALTHY, result.error()));
             }
         });
         return decisions;
     }
 
-    /**
-     * Lists the changes that this node has made to circuit breakers and to the drain state of targets.
-     *
-     * @param before the state after applying the peers' updates, but before this node's own changes
-     */
+    /** Lists this node's own changes to circuits and drains. {@code before} already includes the peers' updates. */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();
         if (before == now || after.desired().isEmpty()) {
@@ -48,14 +39,18 @@ public final class Decisions {
         }
         List<Decision> decisions = new ArrayList<>();
         for (ProxyTarget target : Conditions.differing(before.circuits(), now.circuits())) {
-            Circuit was = before.circuits().getOrDefault(target, Circuit.CLOSED);
-            Circuit is = now.circuits().getOrDefault(target, Circuit.CLOSED);
-            circuit(target, was, is, after).ifPresent(decisions::add);
+            Circuit earlier = before.circuits().getOrDefault(target, Circuit.CLOSED);
+            circuit(target, earlier, after.circuit(target), after).ifPresent(decisions::add);
         }
         for (ProxyTarget target : Conditions.differing(before.drains(), now.drains())) {
-            Optional<Drain> was = Optional.ofNullable(before.drains().get(target));
-            Optional<Drain> is = Optional.ofNullable(now.drains().get(target));
-            drain(target, was, is).ifPresent(decisions::add);
+            Drain earlier = before.isDrained(target) ? before.drains().get(target) : null;
+            Drain drain = now.drains().get(target);
+            if (drain instanceof Drain.Draining(Drain.Course course)
+                    && (earlier == null || earlier.course().since() != course.since())) {
+                decisions.add(new Decision.Drained(target, course.timeout()));
+            } else if (drain instanceof Drain.Cancelled && earlier != null) {
+                decisions.add(new Decision.Undrained(target));
+            }
         }
         return decisions;
     }
@@ -73,13 +68,9 @@ public final class Decisions {
     }
 
     /**
-     * Returns the circuit breaker change to send to peers, if any. Two changes are not sent, because they concern only
-     * this node:
-     *
-     * <ul>
-     *   <li>The circuit opened because this host has no route to the target.
-     *   <li>The circuit closed because the breaker was disabled or the target was removed.
-     * </ul>
+     * Returns the circuit breaker change to send to peers, if any. Changes that concern only this node are not sent:
+     * opening because this host has no route to the target, and closing because the breaker was disabled or the target
+     * was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {
@@ -103,18 +94,5 @@ public final class Decisions {
         return !TargetEndpoints.find(
                         state.requireDesired(), Optional.of(target.proxy()), target.endpoint(), state.observed())
                 .isEmpty();
-    }
-
-    private static Optional<Decision> drain(ProxyTarget target, Optional<Drain> before, Optional<Drain> after) {
-        boolean was = before.map(Drain::withholdsWeight).orElse(false);
-        boolean is = after.map(Drain::withholdsWeight).orElse(false);
-        boolean begins = is
-                && after.get() instanceof Drain.Draining
-                && (!was
-                        || before.get().course().since() != after.get().course().since());
-        if (begins) {
-            return Optional.of(new Decision.Drained(target, after.get().course().timeout()));
-        }
-        return was && !is && after.isPresent() ? Optional.of(new Decision.Undrained(target)) : Optional.empty();
     }
 }

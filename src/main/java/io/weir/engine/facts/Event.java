@@ -30,10 +30,7 @@ import java.util.stream.Stream;
 /** An input to the engine: a command or an observation that can change what the data path should do. */
 public sealed interface Event {
 
-    /**
-     * A request for a change. A command either fails with a {@link RefusedException}, or succeeds once the change is
-     * installed in the data path.
-     */
+    /** A request for a change. It fails with a {@link RefusedException}, or succeeds once the change is installed. */
     sealed interface Command extends Event {}
 
     /** Replaces the whole configuration. An operator's manual attach or detach of an interface stays in effect. */
@@ -247,7 +244,7 @@ public sealed interface Event {
         public Fact after(Fact earlier) {
             NamesResolved before = (NamesResolved) earlier;
             return new NamesResolved(
-                    ConditionCopies.merged(before.addresses, addresses), ConditionCopies.merged(before.former, former));
+                    StateMaps.merged(before.addresses, addresses), StateMaps.merged(before.former, former));
         }
     }
 
@@ -299,7 +296,7 @@ public sealed interface Event {
 
         @Override
         public Fact after(Fact earlier) {
-            return new HealthChanged(ConditionCopies.merged(((HealthChanged) earlier).targets, targets));
+            return new HealthChanged(StateMaps.merged(((HealthChanged) earlier).targets, targets));
         }
     }
 

@@ -4,7 +4,6 @@ package io.weir.engine.facts;
 import io.weir.engine.BackupMarks;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
-import io.weir.model.Cluster;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -45,11 +44,9 @@ public final class Failovers {
     }
 
     /**
-     * Drains each failed target that a backup target has replaced. The drain keeps the traffic on the backup, even
-     * after the failed target recovers. This method also ends such a drain when the target is needed again.
+     * Starts and ends the drains of replaced targets. Returns the same state instance if nothing changes.
      *
      * @param planned the proxies with the weights that were computed for this state
-     * @return the new state, or the same instance if nothing changes
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -73,18 +70,15 @@ public final class Failovers {
         Iterator<Group> groups = proxy.groups().iterator();
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
-        status.groups().forEach(targets -> sort(proxy.name(), groups.next(), targets, needed, replaced));
+        status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
         // A target can be in several groups of the proxy, but has only one drain for all of them. So keep the target
         // drained as long as any group uses a backup in its place.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
-    /**
-     * Classifies the targets of one group. A target is added to {@code needed} if it must serve traffic. It is added to
-     * {@code replaced} if a backup has taken over its traffic.
-     */
-    private void sort(
+    /** Adds a group's targets to {@code needed} if they serve traffic, or to {@code replaced} if a backup took over. */
+    private void classify(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
                 .filter(i -> BackupMarks.isBackup(group, targets, targets.get(i)) && serves(proxy, targets.get(i)))
@@ -102,12 +96,12 @@ public final class Failovers {
     }
 
     private boolean serves(String proxy, TargetStatus target) {
-        return !(target.reason() instanceof Weights.Reason.Excluded)
-                && target.endpoint()
-                        .map(endpoint -> state.adjustment(new ProxyTarget(proxy, endpoint))
-                                .exclusions())
-                        .filter(exclusions -> exclusions.stream().allMatch(Exclusion.FAILED_OVER::equals))
-                        .isPresent();
+        if (target.reason() instanceof Weights.Reason.Excluded
+                || target.endpoint().isEmpty()) {
+            return false;
+        }
+        ProxyTarget key = new ProxyTarget(proxy, target.endpoint().get());
+        return state.adjustment(key).exclusions().stream().allMatch(Exclusion.FAILED_OVER::equals);
     }
 
     /**
@@ -118,14 +112,12 @@ public final class Failovers {
      * the target down, or if the target's circuit breaker is open.
      */
     private boolean hasFailedForAll(ProxyTarget target) {
-        Cluster.Sync sync =
-                state.requireDesired().settings().control().cluster().sync();
         boolean decidesAlone = state.drainingPeers().isEmpty()
-                || !sync.health()
+                || !state.settings().control().cluster().sync().health()
                 || state.conditions().forced().containsKey(target);
         return state.adjustment(target).hasFailed()
                         && (decidesAlone || state.checks().isFailedForPeer(target))
-                || state.conditions().circuits().get(target) instanceof Circuit.Open;
+                || state.circuit(target) instanceof Circuit.Open;
     }
 
     private void begin(ProxyTarget target) {
@@ -135,10 +127,8 @@ public final class Failovers {
     }
 
     private void end(ProxyTarget target) {
-        drains.computeIfPresent(
-                target,
-                (_, drain) -> drain.isFailover()
-                        ? drain.on(new Drain.Event.Undrain(), now).state()
-                        : drain);
+        if (drains.get(target) instanceof Drain drain && drain.isFailover()) {
+            drains.put(target, drain.on(new Drain.Event.Undrain(), now).state());
+        }
     }
 }

@@ -2,7 +2,6 @@ package io.weir.engine.facts;
 
 import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.CheckResults.Report;
-import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Merges this node's health check results with its peers' reports. See {@link CheckResults} for precedence. */
 final class HealthFold {
@@ -31,24 +31,21 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // An empty "change" means that the target's checks have stopped, so its status is dropped. But keep the
-            // status UNKNOWN (not checked yet). The checks may have stopped because the target was removed, and the
-            // target may have been added again since then. It must then stay UNKNOWN, so that it waits for its first
-            // check.
-            if (change.isEmpty() && !isUnchecked) {
+            Event.HealthChanged.Checked result = change.orElse(null);
+            // No result means that the checks have stopped. Drop the status then, unless it is UNKNOWN: the target may
+            // have been removed and added again, and must still wait for its first check.
+            if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
+            } else if (result != null && (isUnchecked || result.status() != Status.UNKNOWN)) {
+                own.put(target, new HealthStatus(result.status(), result.error(), now));
+                if (result.isLocalFault()) {
+                    localFaults.add(target);
+                } else {
+                    localFaults.remove(target);
+                }
             }
-            change.filter(result -> isUnchecked || result.status() != Status.UNKNOWN)
-                    .ifPresent(result -> {
-                        own.put(target, new HealthStatus(result.status(), result.error(), now));
-                        if (result.isLocalFault()) {
-                            localFaults.add(target);
-                        } else {
-                            localFaults.remove(target);
-                        }
-                    });
-            if (change.filter(result -> result.status() == Status.UNKNOWN).isEmpty()) {
+            if (result == null || result.status() != Status.UNKNOWN) {
                 reports.computeIfPresent(target, (_, report) -> report.checked());
             }
         });
@@ -73,37 +70,33 @@ final class HealthFold {
         if (changed.isEmpty()) {
             return state;
         }
-        Map<ProxyTarget, Report> reports = ConditionCopies.merged(before.reports(), changed);
-        return with(state, new CheckResults(before.own(), before.localFaults(), reports), changed.keySet(), now);
+        return with(state, before.withReports(StateMaps.merged(before.reports(), changed)), changed.keySet(), now);
     }
 
     /** Discards the peers' health reports, so that only this node's own health checks count. */
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
-        CheckResults after = new CheckResults(before.own(), before.localFaults(), Map.of());
-        return with(state, after, before.reports().keySet(), now);
+        return with(state, before.withReports(Map.of()), before.reports().keySet(), now);
     }
 
     /**
      * Marks the targets in {@code added} as unchecked, so that they get no connections before their first health check.
-     * Requires that {@code state.desired()} is present.
-     *
-     * <p>Existing targets are not marked. If health checks are turned on for them, they keep serving until a check
-     * fails.
+     * Existing targets are not marked: if checks are turned on for them, they keep serving until a check fails.
      */
-    static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
-        Desired desired = state.desired().orElseThrow();
+    static State withUnchecked(State state, Set<ProxyTarget> added) {
+        if (added.isEmpty()) {
+            return state;
+        }
+        CheckResults before = state.checks();
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
-        Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
+        Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
         Set<ProxyTarget> seen = new HashSet<>(); // if a target is listed twice, only its first entry counts
-        for (Proxy proxy : desired.proxies()) {
-            if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
+        for (Proxy proxy : state.proxies()) {
+            if (proxies.contains(proxy.name()) && proxy.isChecked(state.settings())) {
+                HealthCheck defaults = proxy.healthDefaults(state.settings());
                 proxy.targets().forEach(target -> {
-                    boolean isChecked = target.healthCheck()
-                                    .orElse(proxy.healthDefaults(desired.settings()))
-                                    .type()
-                            != HealthCheck.Type.NONE;
+                    boolean isChecked = target.healthCheck().orElse(defaults).type() != HealthCheck.Type.NONE;
                     for (Endpoint endpoint : TargetEndpoints.endpoints(target, state.observed())) {
                         ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                         if (added.contains(key) && seen.add(key) && isChecked) {
@@ -113,8 +106,7 @@ final class HealthFold {
                 });
             }
         }
-        return new CheckResults(
-                own, state.checks().localFaults(), state.checks().reports());
+        return state.with(new CheckResults(own, before.localFaults(), before.reports()));
     }
 
     /**
@@ -124,18 +116,13 @@ final class HealthFold {
     static State discovered(State state, Map<String, Listing> sources, long now) {
         State next = state.with(state.observed().withSources(sources));
         Set<ProxyTarget> joined = new HashSet<>();
-        state.desired()
-                .ifPresent(desired -> desired.proxies().stream()
-                        .filter(proxy -> proxy.isChecked(desired.settings())
-                                && proxy.names().anyMatch(name -> sources.containsKey(name.host())))
-                        .forEach(proxy -> {
-                            Set<Endpoint> before = TargetEndpoints.endpoints(proxy, state.observed())
-                                    .collect(Collectors.toSet());
-                            TargetEndpoints.endpoints(proxy, next.observed())
-                                    .filter(endpoint -> !before.contains(endpoint))
-                                    .forEach(endpoint -> joined.add(new ProxyTarget(proxy.name(), endpoint)));
-                        }));
-        State marked = next.withConfiguredTargetsOnly().withUnchecked(joined);
+        for (Proxy proxy : state.proxies()) {
+            if (proxy.isChecked(state.settings()) && proxy.names().anyMatch(name -> sources.containsKey(name.host()))) {
+                joined.addAll(TargetEndpoints.targets(proxy, next.observed()).toList());
+                TargetEndpoints.targets(proxy, state.observed()).forEach(joined::remove);
+            }
+        }
+        State marked = withUnchecked(next.withConfiguredTargetsOnly(), joined);
         Map<ProxyTarget, Long> backSince = new HashMap<>(marked.conditions().backSince());
         joined.stream()
                 .filter(target -> marked.checks().is(target, Status.UNKNOWN))
@@ -148,34 +135,28 @@ final class HealthFold {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
         Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
         for (ProxyTarget target : changed) {
-            Optional<HealthStatus> before = Optional.ofNullable(health.remove(target));
-            Optional<HealthStatus> after = results.health(target, now);
-            after.ifPresent(found -> {
-                long since = before.filter(last -> last.status() == found.status())
-                        .map(HealthStatus::since)
-                        .orElse(now);
-                health.put(target, new HealthStatus(found.status(), found.error(), since, found.seenBy()));
-            });
+            HealthStatus before = health.remove(target);
+            HealthStatus after = results.health(target, now).orElse(null);
+            if (after != null) {
+                long since = before != null && before.status() == after.status() ? before.since() : now;
+                health.put(target, new HealthStatus(after.status(), after.error(), since, after.seenBy()));
+            }
             if (isDown(after, results.doubt(target))) {
                 backSince.remove(target);
-            } else if (after.isPresent() && isDown(before, state.checks().doubt(target))) {
+            } else if (after != null && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                // This is the target's first check result. If the target is in slow start, count the slow start period
-                // from now.
-                backSince.replace(target, now);
+                backSince.replace(target, now); // a pending slow start counts from the first check result
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
     }
 
     /**
-     * Whether the target is certainly down. A peer's failure report counts only after this node has verified it. The
-     * reason is that a target begins slow start whenever it stops being down. If a false report counted, a healthy
-     * target would go through slow start afterwards.
+     * Whether the target is certainly down. A peer's report counts only after this node has verified it, because a
+     * false report would otherwise send a healthy target through slow start.
      */
-    private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
-        return doubt == UnhealthyOrigin.NONE
-                && health.filter(known -> known.status() == Status.UNHEALTHY).isPresent();
+    private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
+        return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -17,10 +17,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
 
     public static final Listing EMPTY = new Listing(List.of(), Set.of());
 
-    /**
-     * The weight of a discovered target if its source specifies no weight. {@link Member#asTarget} also divides by this
-     * constant to apply a percentage.
-     */
+    /** The weight of a discovered target if its source specifies none. */
     public static final int DEFAULT_WEIGHT = 100;
 
     public Listing {
@@ -29,15 +26,14 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
     }
 
     /**
-     * @param tier the rank of the target's SRV priority. Tier 0 holds the primary targets, tier 1 the first backups,
-     *     and so on
+     * @param tier the rank of the target's SRV priority: 0 for primary targets, 1 for the first backups, and so on
      * @param host the host name by which the source lists the target
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
         /** Returns this member as a target. Its weight is multiplied by {@code source.weight()}, a percentage. */
         public Target asTarget(Target source) {
-            long scaled = Math.ceilDiv((long) weight * source.weight(), DEFAULT_WEIGHT);
+            long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());
         }
     }

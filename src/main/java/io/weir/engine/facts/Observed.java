@@ -4,7 +4,6 @@ import io.weir.model.Cidr;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.SourceRoute.Source;
 import java.util.HashMap;
@@ -50,10 +49,7 @@ public record Observed(
         return new Observed(links, paths, names, former, other);
     }
 
-    /**
-     * Returns the targets found in the SRV records or the file that {@code destination} names. Empty if it names an IP
-     * address or a host instead.
-     */
+    /** Returns the targets of the SRV records or the file that {@code destination} names; otherwise none. */
     public Listing listing(Destination destination) {
         return destination instanceof Destination.Named named
                 ? sources.getOrDefault(named.host(), Listing.EMPTY)
@@ -75,20 +71,16 @@ public record Observed(
 
     private static Map<String, List<IpAddress>> merged(
             Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
-        return before.entrySet().containsAll(more.entrySet()) ? before : ConditionCopies.merged(before, more);
+        return before.entrySet().containsAll(more.entrySet()) ? before : StateMaps.merged(before, more);
     }
 
     public List<String> interfaces(Proxy proxy) {
-        return proxy.withLoopback(interfaces(proxy.listen()));
-    }
-
-    private List<String> interfaces(Listen listen) {
-        if (!listen.interfaces().isEmpty()) {
-            return listen.interfaces();
+        if (!proxy.listen().interfaces().isEmpty()) {
+            return proxy.withLoopback(proxy.listen().interfaces());
         }
         Map<String, Set<Cidr>> networks = new HashMap<>();
         links.orElse(Map.of()).forEach((name, link) -> networks.put(name, link.networks()));
-        return listen.interfacesAmong(networks);
+        return proxy.withLoopback(proxy.listen().interfacesAmong(networks));
     }
 
     /** Returns the client prefixes that a source route matches. A host name yields one prefix per address. */

@@ -5,7 +5,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.SharedFact;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -16,7 +15,7 @@ import java.util.function.Predicate;
  * @param drains the latest state of each drain, with the peers' remaining connections
  */
 record PeerFacts(
-        Set<NodeId> draining, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, Elsewhere> drains) {
+        Set<NodeId> draining, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {
 
     static final PeerFacts NONE = new PeerFacts(Set.of(), Map.of(), Map.of());
 
@@ -27,8 +26,8 @@ record PeerFacts(
     }
 
     /** A cluster-wide drain, with the number of connections that each peer has reported for it. */
-    record Elsewhere(SharedFact.Drain drain, Map<NodeId, Long> connections) {
-        Elsewhere {
+    record SharedDrain(SharedFact.Drain drain, Map<NodeId, Long> connections) {
+        SharedDrain {
             connections = Map.copyOf(connections);
         }
     }
@@ -45,15 +44,15 @@ record PeerFacts(
         return new PeerFacts(draining, other, drains);
     }
 
-    PeerFacts withDrains(Map<ProxyTarget, Elsewhere> other) {
+    PeerFacts withDrains(Map<ProxyTarget, SharedDrain> other) {
         return new PeerFacts(draining, circuits, other);
     }
 
     /** Returns the total number of connections that the peers still have to a draining target. */
     long remaining(ProxyTarget target) {
-        return connections(target).entrySet().stream()
-                .filter(entry -> draining.contains(entry.getKey()))
-                .mapToLong(Map.Entry::getValue)
+        Map<NodeId, Long> reported = connections(target);
+        return draining.stream()
+                .mapToLong(peer -> reported.getOrDefault(peer, 0L))
                 .sum();
     }
 
@@ -65,17 +64,15 @@ record PeerFacts(
     }
 
     private Map<NodeId, Long> connections(ProxyTarget target) {
-        return Optional.ofNullable(drains.get(target))
-                .map(Elsewhere::connections)
-                .orElse(Map.of());
+        return drains.get(target) instanceof SharedDrain drain ? drain.connections() : Map.of();
     }
 
     /** Discards the connection counts that peers reported for a target. Call this when a new drain of it starts. */
     PeerFacts forgettingDrain(ProxyTarget target) {
-        return drains.containsKey(target) ? withDrains(ConditionCopies.minus(drains, target)) : this;
+        return withDrains(StateMaps.only(drains, other -> !other.equals(target)));
     }
 
     PeerFacts only(Predicate<ProxyTarget> kept) {
-        return new PeerFacts(draining, ConditionCopies.only(circuits, kept), ConditionCopies.only(drains, kept));
+        return new PeerFacts(draining, StateMaps.only(circuits, kept), StateMaps.only(drains, kept));
     }
 }

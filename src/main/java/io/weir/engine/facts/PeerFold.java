@@ -1,14 +1,14 @@
 package io.weir.engine.facts;
 
-import io.weir.engine.facts.PeerFacts.Elsewhere;
+import io.weir.engine.facts.PeerFacts.SharedDrain;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.SharedFact;
+import io.weir.policy.Transition;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -57,9 +57,8 @@ final class PeerFold {
 
     private static State withoutPeerDrains(State state, NodeId self, long now) {
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        state.peers().drains().forEach((target, elsewhere) -> {
-            if (elsewhere.drain().isDrained()
-                    && !elsewhere.drain().began().node().equals(self)) {
+        state.peers().drains().forEach((target, shared) -> {
+            if (shared.drain().isDrained() && !shared.drain().began().node().equals(self)) {
                 undrain(drains, target, now);
             }
         });
@@ -71,7 +70,7 @@ final class PeerFold {
                 target, (_, drain) -> drain.on(new Drain.Event.Undrain(), now).state());
     }
 
-    private static State withDrains(State state, Map<ProxyTarget, Drain> drains, Map<ProxyTarget, Elsewhere> known) {
+    private static State withDrains(State state, Map<ProxyTarget, Drain> drains, Map<ProxyTarget, SharedDrain> known) {
         return state.with(state.conditions().withDrains(drains))
                 .with(state.peers().withDrains(known));
     }
@@ -92,11 +91,8 @@ final class PeerFold {
         Map<ProxyTarget, Circuit> next = new HashMap<>();
         update.circuits().forEach((target, fact) -> {
             if (!fact.equals(known.put(target, fact))) {
-                Circuit before = state.conditions().circuits().getOrDefault(target, Circuit.CLOSED);
-                next.put(
-                        target,
-                        before.on(event(fact, update), state.breaker(target), now)
-                                .state());
+                Transition<Circuit> to = state.circuit(target).on(event(fact, update), state.breaker(target), now);
+                next.put(target, to.state());
             }
         });
         return next.isEmpty()
@@ -116,37 +112,32 @@ final class PeerFold {
     }
 
     private static State drains(State state, ClusterUpdate update, long now) {
-        Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
+        Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         update.drains().forEach((target, fact) -> {
-            Optional<Elsewhere> before = Optional.ofNullable(known.get(target));
-            boolean isSame = before.map(last -> last.drain().began().equals(fact.began()))
-                    .orElse(false);
+            SharedDrain before = known.get(target);
             if (!fact.isDrained()) {
-                known.put(target, new Elsewhere(fact, Map.of()));
+                known.put(target, new SharedDrain(fact, Map.of()));
                 undrain(drains, target, now);
-            } else if (!isSame) {
-                known.put(target, new Elsewhere(fact, Map.of()));
-                Drain.Event.Start start = new Drain.Event.Start(
-                        fact.timeout(),
-                        update.connections().getOrDefault(target, 0L),
-                        state.peers().draining());
-                drains.merge(
+            } else if (before == null || !before.drain().began().equals(fact.began())) {
+                known.put(target, new SharedDrain(fact, Map.of()));
+                long connections = update.connections().getOrDefault(target, 0L);
+                var start = new Drain.Event.Start(fact.timeout(), connections, state.drainingPeers());
+                drains.put(
                         target,
-                        Drain.start(start, now),
-                        (drain, _) -> drain.on(start, now).state()); // do not restart a drain in progress
+                        TargetFold.startDrain(drains.get(target), start, now).state());
             }
         });
         return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
     }
 
     private static State counts(State state, ClusterUpdate update) {
-        Map<ProxyTarget, Elsewhere> known = new HashMap<>(state.peers().drains());
+        Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         update.counts().forEach((target, counted) -> {
-            Elsewhere before = known.get(target);
+            SharedDrain before = known.get(target);
             if (before != null && before.drain().began().equals(counted.drain())) {
-                known.put(target, new Elsewhere(before.drain(), counted.connections()));
+                known.put(target, new SharedDrain(before.drain(), counted.connections()));
                 long joined = counted.connections().entrySet().stream()
                         .filter(entry -> !before.connections().containsKey(entry.getKey()))
                         .mapToLong(Map.Entry::getValue)

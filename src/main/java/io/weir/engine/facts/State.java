@@ -5,11 +5,11 @@ import io.weir.engine.HealthStatus;
 import io.weir.engine.RefusedException;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
-import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
+import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack;
 import java.time.Duration;
 import java.util.HashMap;
@@ -43,10 +43,7 @@ public record State(
         CheckResults checks,
         Map<String, Steering> steering) {
 
-    /**
-     * The limit on a node's targets, including those of replicated flows. It is the capacity of the BPF target map
-     * ({@code WEIR_TARGETS} in bpf/abi/flow_maps.h).
-     */
+    /** The limit on targets, including those of replicated flows: {@code WEIR_TARGETS} in bpf/abi/flow_maps.h. */
     public static final int TARGET_CAPACITY = 16_384;
 
     public static final State UNKNOWN = new State(
@@ -66,22 +63,17 @@ public record State(
     /** Creates the state from what was saved before a restart. The result has no configuration yet. */
     static State of(Event.Restored restored, Observed observed) {
         Conditions conditions = restored.conditions();
-        Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
+        Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
             // A drain may have been saved but never applied. Restore only the drains that were applied.
             if (conditions.isDrained(target)) {
-                drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
+                drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }
         });
+        PeerFacts peers = new PeerFacts(restored.draining(), restored.circuits(), drains);
+        CheckResults checks = new CheckResults(conditions.health(), Set.of(), Map.of());
         return new State(
-                Optional.empty(),
-                restored.overrides(),
-                observed,
-                conditions,
-                Map.of(),
-                new PeerFacts(restored.draining(), restored.circuits(), drains),
-                new CheckResults(conditions.health(), Set.of(), Map.of()),
-                Map.of());
+                Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
     }
 
     /** Returns the target state to send to peers. Omits check failures caused by this host, such as a missing route. */
@@ -101,11 +93,25 @@ public record State(
                 new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
     }
 
+    /** Requires a configuration. */
+    public Settings settings() {
+        return requireDesired().settings();
+    }
+
+    /** Empty until a configuration has been applied. */
+    public List<Proxy> proxies() {
+        return desired.map(Desired::proxies).orElse(List.of());
+    }
+
+    Circuit circuit(ProxyTarget target) {
+        return conditions.circuits().getOrDefault(target, Circuit.CLOSED);
+    }
+
     CircuitBreaker breaker(ProxyTarget target) {
         return requireDesired().proxies().stream()
                 .filter(proxy -> proxy.name().equals(target.proxy()))
                 .findFirst()
-                .map(proxy -> proxy.circuitBreaker(requireDesired().settings()))
+                .map(proxy -> proxy.circuitBreaker(settings()))
                 .orElse(CircuitBreaker.DEFAULT);
     }
 
@@ -117,12 +123,8 @@ public record State(
         return observed.links();
     }
 
-    public Optional<Map<Endpoint, String>> paths() {
-        return observed.paths();
-    }
-
-    public Map<String, List<IpAddress>> names() {
-        return observed.names();
+    public Optional<Event.Link> link(String name) {
+        return links().map(links -> links.get(name));
     }
 
     /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */
@@ -132,8 +134,8 @@ public record State(
 
     public State with(Desired other) {
         State changed = configured(other);
-        Set<String> checked = checked(other);
-        Set<String> unchecked = desired.map(State::checked).orElseGet(HashSet::new);
+        Set<String> checked = checkedProxies(other);
+        Set<String> unchecked = desired.map(State::checkedProxies).orElseGet(HashSet::new);
         unchecked.removeAll(checked);
         if (!unchecked.isEmpty()) {
             changed = changed.with(changed.checks.only(
@@ -142,14 +144,15 @@ public record State(
         if (checked.isEmpty()) {
             return changed;
         }
-        return changed.withUnchecked(desired.map(before -> ConfiguredTargets.removed(other, before, observed))
-                .orElseGet(() -> ConfiguredTargets.of(other, observed)));
+        Set<ProxyTarget> added = desired.map(before -> ConfiguredTargets.removed(other, before, observed))
+                .orElseGet(() -> ConfiguredTargets.of(other, observed));
+        return HealthFold.withUnchecked(changed, added);
     }
 
     private State configured(Desired other) {
         State changed =
                 new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks, steering);
-        if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty()) {
+        if (desired.isEmpty() || StateMaps.isEmpty(conditions) && checks.isEmpty()) {
             return changed.withConfiguredTargetsOnly();
         }
         Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), other, observed);
@@ -162,15 +165,11 @@ public record State(
             return changed;
         }
         Set<ProxyTarget> added = new HashSet<>();
-        desired.filter(known -> !checked(known).isEmpty()).ifPresent(known -> {
+        desired.filter(known -> !checkedProxies(known).isEmpty()).ifPresent(known -> {
             added.addAll(ConfiguredTargets.of(known, other));
             added.removeAll(ConfiguredTargets.of(known, observed));
         });
-        return changed.withConfiguredTargetsOnly().withUnchecked(added);
-    }
-
-    State withUnchecked(Set<ProxyTarget> added) {
-        return added.isEmpty() ? this : with(HealthFold.withUnchecked(this, added));
+        return HealthFold.withUnchecked(changed.withConfiguredTargetsOnly(), added);
     }
 
     State with(CheckResults other) {
@@ -200,11 +199,11 @@ public record State(
 
     /** Advances the state to the given time, by recomputing time-dependent weights such as those of slow start. */
     public State at(long now) {
-        if (desired.isEmpty() || ConditionCopies.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
+        if (desired.isEmpty() || StateMaps.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
             return this;
         }
-        Duration step = desired.get().settings().control().health().recoveryStep();
-        Conditions upToDate = ConditionCopies.withoutRecovered(conditions, step, now);
+        Duration step = settings().control().health().recoveryStep();
+        Conditions upToDate = StateMaps.withoutRecovered(conditions, step, now);
         Map<ProxyTarget, Adjustment> current = Adjustment.all(upToDate, checks, desired.get(), now);
         Map<ProxyTarget, Adjustment> next = current.equals(adjustments) ? adjustments : current;
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
@@ -221,7 +220,7 @@ public record State(
 
     /** Discards the runtime state of targets that are no longer configured. */
     State withConfiguredTargetsOnly() {
-        if (ConditionCopies.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
+        if (StateMaps.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
             return this;
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(desired.get(), observed);
@@ -229,12 +228,10 @@ public record State(
     }
 
     private State withTargets(Predicate<ProxyTarget> kept) {
-        return with(ConditionCopies.only(conditions, kept))
-                .with(peers.only(kept))
-                .with(checks.only(kept));
+        return with(StateMaps.only(conditions, kept)).with(peers.only(kept)).with(checks.only(kept));
     }
 
-    private static Set<String> checked(Desired desired) {
+    private static Set<String> checkedProxies(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))
                 .map(Proxy::name)

@@ -50,15 +50,12 @@ public final class StateFold {
                 replaced(state, name, proxy -> withSniRoute(proxy, hostname, route -> route.withGroup(group)));
             case Event.RemoveSniRoute(String name, String host) ->
                 replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.remove(position(proxy, host))));
-            case Event.AttachInterfaces attach -> attached(state, attach.names());
-            case Event.DetachInterfaces detach -> detached(state, detach.names());
-            case Event.EnableStatistics statistics -> {
-                Desired desired = state.requireDesired();
-                yield state.with(
-                        new Desired(desired.proxies(), desired.settings().withStatsEnabled(statistics.enabled())));
-            }
+            case Event.AttachInterfaces attach -> overridden(state, attach.names(), true);
+            case Event.DetachInterfaces detach -> overridden(state, detach.names(), false);
+            case Event.EnableStatistics(boolean enabled) ->
+                state.with(new Desired(state.proxies(), state.settings().withStatsEnabled(enabled)));
             case Event.LimitRates limit -> limited(state, limits -> limits.with(limit.limits()));
-            case Event.ClearRateLimits _ -> limited(state, limits -> RateLimits.NONE);
+            case Event.ClearRateLimits _ -> limited(state, _ -> RateLimits.NONE);
 
             case Event.Restored restored -> State.of(restored, state.observed());
             case ClusterUpdate update -> PeerFold.folded(state, update, now);
@@ -94,9 +91,7 @@ public final class StateFold {
      */
     private static Desired withInterfaces(Desired next, State state) {
         Set<String> known = new HashSet<>();
-        state.desired()
-                .ifPresent(before -> before.proxies()
-                        .forEach(proxy -> known.addAll(proxy.listen().interfaces())));
+        state.proxies().forEach(proxy -> known.addAll(proxy.listen().interfaces()));
         state.links().ifPresent(links -> known.addAll(links.keySet()));
         for (Proxy proxy : next.proxies()) {
             for (String name : proxy.listen().interfaces()) {
@@ -122,10 +117,9 @@ public final class StateFold {
     }
 
     private static State limited(State state, UnaryOperator<RateLimits> change) {
-        Desired desired = state.requireDesired();
-        ControlPlane control = desired.settings().control();
+        ControlPlane control = state.settings().control();
         ControlPlane changed = control.withRateLimits(change.apply(control.rateLimits()));
-        return state.with(new Desired(desired.proxies(), desired.settings().withControl(changed)));
+        return state.with(new Desired(state.proxies(), state.settings().withControl(changed)));
     }
 
     private static Proxy withRoutes(Proxy proxy, Consumer<List<SourceRoute>> edit) {
@@ -209,25 +203,21 @@ public final class StateFold {
                 "the selected group of proxy '" + set.proxy() + "' has no target " + set.target());
     }
 
-    private static State attached(State state, List<String> names) {
+    /** Attaches or detaches interfaces. A missing interface can only be detached, and only if it is still in use. */
+    private static State overridden(State state, List<String> names, boolean attached) {
         for (String name : names) {
-            if (state.links().isPresent() && !state.links().get().containsKey(name)) {
+            boolean isMissing = state.links().isPresent() && state.link(name).isEmpty();
+            if (isMissing && (attached || !isInUse(state, name))) {
                 throw new RefusedException(Reason.UNKNOWN_INTERFACE, "there is no interface '" + name + "'");
             }
         }
-        return state.withOverrides(names, true);
+        return state.withOverrides(names, attached);
     }
 
-    private static State detached(State state, List<String> names) {
-        for (String name : names) {
-            boolean listening = state.desired().stream()
-                    .flatMap(desired -> desired.proxies().stream())
-                    .anyMatch(proxy -> state.observed().interfaces(proxy).contains(name));
-            boolean known = state.links().map(links -> links.containsKey(name)).orElse(true);
-            if (!listening && !known && !state.overrides().containsKey(name)) {
-                throw new RefusedException(Reason.UNKNOWN_INTERFACE, "there is no interface '" + name + "'");
-            }
-        }
-        return state.withOverrides(names, false);
+    private static boolean isInUse(State state, String interfaceName) {
+        return state.overrides().containsKey(interfaceName)
+                || state.proxies().stream()
+                        .map(state.observed()::interfaces)
+                        .anyMatch(names -> names.contains(interfaceName));
     }
 }

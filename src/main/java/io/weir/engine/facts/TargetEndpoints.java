@@ -54,6 +54,10 @@ public final class TargetEndpoints {
                 .distinct();
     }
 
+    static Stream<ProxyTarget> targets(Proxy proxy, Observed observed) {
+        return endpoints(proxy, observed).map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
+    }
+
     /** Finds an endpoint among the targets of the named proxy, or of all proxies. */
     public static List<ProxyTarget> find(
             Desired desired, Optional<String> proxy, Endpoint endpoint, Observed observed) {

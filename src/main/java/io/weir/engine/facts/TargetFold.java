@@ -20,8 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Applies the events that concern individual targets: failed checks, counters, and the operator's commands. */
 final class TargetFold {
@@ -32,24 +33,23 @@ final class TargetFold {
     static Conditions failed(State state, Event.ChecksFailed failed, long now) {
         Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
         Map<ProxyTarget, Sample> samples = new HashMap<>();
-        failed.targets().forEach((target, checks) -> samples.put(target, Sample.of(0, 0, 0, 0, 0, checks)));
-        samples.keySet()
-                .removeIf(target -> !breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT)
-                        .enabled());
+        failed.targets().forEach((target, checks) -> {
+            if (breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT).enabled()) {
+                samples.put(target, new Sample(0, checks, checks));
+            }
+        });
         return sampled(state, samples, now);
     }
 
     /** Updates circuit breakers and drains from the data path's counters. {@code state.desired()} must be present. */
     static Conditions counted(State state, Event.Counted counted, long now) {
-        Desired desired = state.requireDesired();
         Set<String> withCircuits = state.conditions().circuits().keySet().stream()
                 .map(ProxyTarget::proxy)
                 .collect(Collectors.toSet());
         Map<ProxyTarget, Sample> samples = new HashMap<>();
-        for (Proxy proxy : desired.proxies()) {
-            if (proxy.circuitBreaker(desired.settings()).enabled() || withCircuits.contains(proxy.name())) {
-                TargetEndpoints.endpoints(proxy, state.observed())
-                        .map(endpoint -> new ProxyTarget(proxy.name(), endpoint))
+        for (Proxy proxy : state.proxies()) {
+            if (proxy.circuitBreaker(state.settings()).enabled() || withCircuits.contains(proxy.name())) {
+                TargetEndpoints.targets(proxy, state.observed())
                         .forEach(target -> samples.put(target, counted.samples().getOrDefault(target, Sample.NONE)));
             }
         }
@@ -72,9 +72,8 @@ final class TargetFold {
         Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
         Map<ProxyTarget, Circuit> next = new HashMap<>();
         samples.forEach((target, sample) -> {
-            Circuit circuit = state.conditions().circuits().getOrDefault(target, Circuit.CLOSED);
             CircuitBreaker breaker = breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT);
-            Transition<Circuit> to = circuit.on(new Circuit.Event.Counted(sample), breaker, now);
+            Transition<Circuit> to = state.circuit(target).on(new Circuit.Event.Counted(sample), breaker, now);
             next.put(target, to.state());
         });
         return with(state.conditions(), next, now);
@@ -101,46 +100,48 @@ final class TargetFold {
 
     static Conditions forced(State state, Event.ForceHealth force) {
         Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
-        for (ProxyTarget target : found(state, Optional.of(force.proxy()), force.target())) {
+        for (ProxyTarget target : requireTargets(state, Optional.of(force.proxy()), force.target())) {
             force.healthy().ifPresentOrElse(healthy -> forced.put(target, healthy), () -> forced.remove(target));
         }
         return state.conditions().withForced(forced);
     }
 
     static State drained(State state, Event.StartDrain start, long now) {
-        List<ProxyTarget> targets = found(state, start.proxy(), start.target());
-        Duration timeout = start.timeout()
-                .orElse(state.requireDesired().settings().control().drains().timeout());
-        Conditions conditions = drains(state, targets, (target, drain) -> {
+        List<ProxyTarget> targets = requireTargets(state, start.proxy(), start.target());
+        Duration timeout =
+                start.timeout().orElse(state.settings().control().drains().timeout());
+        Map<ProxyTarget, Drain> before = state.conditions().drains();
+        Map<ProxyTarget, Drain> started = transitions(targets, target -> {
             long connections = start.connections().getOrDefault(target.proxy(), 0L);
-            Drain.Event.Start event =
-                    new Drain.Event.Start(timeout, connections, state.peers().draining());
-            return drain.map(known -> known.on(event, now))
-                    .orElseGet(() -> new Transition<>(
-                            Transition.Outcome.CHANGED, Drain.start(event, now), "drained by the operator"));
+            var event = new Drain.Event.Start(timeout, connections, state.drainingPeers());
+            return startDrain(before.get(target), event, now);
         });
         PeerFacts peers = state.peers();
         for (ProxyTarget target : targets) {
-            boolean isAnother = !Objects.equals(
-                    conditions.drains().get(target), state.conditions().drains().get(target));
-            peers = isAnother ? peers.forgettingDrain(target) : peers;
+            peers = Objects.equals(started.get(target), before.get(target)) ? peers : peers.forgettingDrain(target);
         }
-        return state.with(conditions).with(peers);
+        return state.with(peers).with(state.conditions().withDrains(StateMaps.merged(before, started)));
+    }
+
+    /** Starts a drain, but does not restart one that is in progress. */
+    static Transition<Drain> startDrain(@Nullable Drain previous, Drain.Event.Start start, long now) {
+        return previous == null
+                ? new Transition<>(Transition.Outcome.CHANGED, Drain.start(start, now), "drained by the operator")
+                : previous.on(start, now);
     }
 
     static Conditions undrained(State state, Event.Undrain undrain, long now) {
-        List<ProxyTarget> targets = found(state, undrain.proxy(), undrain.target());
-        List<ProxyTarget> drained = targets.stream()
-                .filter(state.conditions().drains()::containsKey)
-                .toList();
+        List<ProxyTarget> targets = requireTargets(state, undrain.proxy(), undrain.target());
+        Map<ProxyTarget, Drain> drains = state.conditions().drains();
+        List<ProxyTarget> drained = targets.stream().filter(drains::containsKey).toList();
         try {
-            return drains(
-                    state,
-                    drained.isEmpty() ? targets : drained,
-                    (target, drain) -> drain.map(known -> known.on(new Drain.Event.Undrain(), now))
-                            .orElseThrow(() -> new RefusedException(
-                                    Reason.NOT_NOW,
-                                    target.endpoint() + " of proxy '" + target.proxy() + "' is not drained")));
+            if (drained.isEmpty()) {
+                throw new RefusedException(Reason.NOT_NOW, text(targets.getFirst()) + " is not drained");
+            }
+            Map<ProxyTarget, Drain> cancelled = transitions(
+                    drained,
+                    target -> Objects.requireNonNull(drains.get(target)).on(new Drain.Event.Undrain(), now));
+            return state.conditions().withDrains(StateMaps.merged(drains, cancelled));
         } catch (RefusedException refused) {
             throw targets.stream()
                     .filter(target -> !state.conditions().forced().getOrDefault(target, true))
@@ -153,65 +154,45 @@ final class TargetFold {
         }
     }
 
-    private static Conditions drains(
-            State state,
-            List<ProxyTarget> targets,
-            BiFunction<ProxyTarget, Optional<Drain>, Transition<Drain>> change) {
-        Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        List<String> refusals = new ArrayList<>();
-        for (ProxyTarget target : targets) {
-            Transition<Drain> to = change.apply(target, Optional.ofNullable(drains.get(target)));
-            note(refusals, target, to);
-            drains.put(target, to.state());
-        }
-        requireAny(targets, refusals);
-        return state.conditions().withDrains(drains);
-    }
-
     static Conditions circuit(State state, Event.ForceCircuit force, long now) {
-        List<ProxyTarget> targets = found(state, force.proxy(), force.target());
-        List<String> refusals = new ArrayList<>();
-        Conditions conditions = state.conditions();
-        for (ProxyTarget target : targets) {
-
-            Transition<Circuit> to = conditions
-                    .circuits()
-                    .getOrDefault(target, Circuit.CLOSED)
-                    .on(force.action().event(), state.breaker(target), now);
-            note(refusals, target, to);
-            conditions = with(conditions, Map.of(target, to.state()), now);
-            if (force.action() == Event.CircuitAction.RESET) { // a reset skips slow start
-                conditions = conditions.withBackSince(ConditionCopies.minus(conditions.backSince(), target));
-            }
-        }
-        requireAny(targets, refusals);
-        return conditions;
+        Map<ProxyTarget, Circuit> next = transitions(
+                requireTargets(state, force.proxy(), force.target()),
+                target -> state.circuit(target).on(force.action().event(), state.breaker(target), now));
+        Conditions after = with(state.conditions(), next, now);
+        return force.action() == Event.CircuitAction.RESET // a reset skips slow start
+                ? after.withBackSince(StateMaps.only(after.backSince(), target -> !next.containsKey(target)))
+                : after;
     }
 
-    private static List<ProxyTarget> found(State state, Optional<String> proxy, Endpoint endpoint) {
-        Desired desired = state.requireDesired();
-        List<ProxyTarget> targets = TargetEndpoints.find(desired, proxy, endpoint, state.observed());
+    private static List<ProxyTarget> requireTargets(State state, Optional<String> proxy, Endpoint endpoint) {
+        List<ProxyTarget> targets = TargetEndpoints.find(state.requireDesired(), proxy, endpoint, state.observed());
         if (targets.isEmpty()) {
-            boolean unknownProxy = proxy.isPresent()
-                    && desired.proxies().stream()
-                            .noneMatch(known -> known.name().equals(proxy.get()));
-            throw unknownProxy
+            throw proxy.isPresent() && state.proxies().stream().map(Proxy::name).noneMatch(proxy.get()::equals)
                     ? RefusedException.unknownProxy(proxy.get())
                     : RefusedException.unknownTarget(proxy, endpoint);
         }
         return targets;
     }
 
-    private static void note(List<String> refusals, ProxyTarget target, Transition<?> to) {
-        if (to.outcome() == Transition.Outcome.REFUSED) {
-            refusals.add(target.endpoint() + " of proxy '" + target.proxy() + "': " + to.why());
+    /** Returns each target's state after a command. Throws if the command is refused for all of the targets. */
+    private static <S> Map<ProxyTarget, S> transitions(
+            List<ProxyTarget> targets, Function<ProxyTarget, Transition<S>> command) {
+        Map<ProxyTarget, S> states = new HashMap<>();
+        List<String> refusals = new ArrayList<>();
+        for (ProxyTarget target : targets) {
+            Transition<S> to = command.apply(target);
+            states.put(target, to.state());
+            if (to.outcome() == Transition.Outcome.REFUSED) {
+                refusals.add(text(target) + ": " + to.why());
+            }
         }
-    }
-
-    /** Throws if the command was refused in every proxy that uses the target. */
-    private static void requireAny(List<ProxyTarget> targets, List<String> refusals) {
         if (refusals.size() == targets.size()) {
             throw new RefusedException(Reason.NOT_NOW, String.join("; ", refusals));
         }
+        return states;
+    }
+
+    private static String text(ProxyTarget target) {
+        return target.endpoint() + " of proxy '" + target.proxy() + "'";
     }
 }

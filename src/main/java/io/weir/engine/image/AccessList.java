@@ -20,10 +20,7 @@ import java.util.function.BiConsumer;
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /**
-     * Creates a placeholder for a proxy's allow and deny lists that are already in the kernel. The placeholder has no
-     * prefixes, only the checksum {@code id}.
-     */
+    /** Creates a placeholder without prefixes, for lists that are already in the kernel. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }
@@ -36,10 +33,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /**
-     * Calls {@code rule} for each prefix, with true for allow or false for deny. If a prefix is passed more than once,
-     * the last value applies.
-     */
+    /** Calls {@code rule} for each prefix, with true for allow. For a repeated prefix, the last call applies. */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

@@ -5,29 +5,22 @@ import io.weir.model.Settings;
 import java.util.Map;
 import java.util.Optional;
 
-/** Access to the BPF maps and programs. Only the engine's thread calls it, so user space has a single writer. */
+/**
+ * Access to the BPF maps and programs. Only the engine's thread calls it, so user space has a single writer. If the
+ * kernel refuses a call, the method throws {@link DataplaneException}, and the engine retries later.
+ */
 public interface Dataplane extends AutoCloseable {
 
     /**
      * Reads the current maps and attachments, including those that an earlier process has pinned. After a restart, the
      * engine therefore has to write only the differences.
-     *
-     * @throws DataplaneException if a map cannot be read
      */
     Image read();
 
-    /**
-     * Applies one write. Writes are idempotent.
-     *
-     * @throws DataplaneException if the kernel refuses. The engine then reads the maps back and retries later
-     */
+    /** Applies one write. Writes are idempotent. After a failure, the engine reads the maps back. */
     void apply(Write write);
 
-    /**
-     * Removes map entries that have become unused. Called after all writes of a change.
-     *
-     * @throws DataplaneException if the kernel refuses
-     */
+    /** Removes map entries that have become unused. Called after all writes of a change. */
     void tidy();
 
     /**
@@ -39,23 +32,13 @@ public interface Dataplane extends AutoCloseable {
      */
     Optional<String> loadDelayedBinding();
 
-    /**
-     * The mode in which the data path is attached to each interface, by name. If {@link Write.Attach} asked for {@code
-     * AUTO}, this is the mode that was chosen.
-     */
+    /** The actual attach mode of each interface, by name. */
     Map<String, Attachment> attachments();
 
-    /**
-     * How the data path is attached to an interface. {@code mode} is never {@code AUTO}. {@code why} is one sentence
-     * that explains the choice of mode to the operator.
-     */
+    /** {@code mode} is never {@code AUTO}. {@code why} is one sentence that explains the mode to the operator. */
     record Attachment(Settings.XdpMode mode, String why) {}
 
-    /**
-     * Invalidates the cached next hops, after links, addresses, routes or neighbours have changed.
-     *
-     * @throws DataplaneException if the kernel refuses. The engine then retries
-     */
+    /** Invalidates the cached next hops, after links, addresses, routes or neighbours have changed. */
     void networkChanged();
 
     /** Closes all file descriptors. The data path keeps forwarding. */

@@ -43,6 +43,10 @@ public record Image(
         return new Image(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), parameters);
     }
 
+    public Image withHooks(Map<String, Hook> other) {
+        return new Image(targets, slots, groups, services, routes, ports, Map.copyOf(other), parameters);
+    }
+
     public Set<Integer> usedGroups() {
         Set<Integer> used = new HashSet<>();
         services.values().forEach(service -> used.add(service.group()));
@@ -96,7 +100,6 @@ public record Image(
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
 
-        /** Returns the keys for a port range. The range is split into power-of-two blocks, with one key per block. */
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
             return ports.isOnePort()
@@ -158,10 +161,7 @@ public record Image(
 
     public record Route(int group, boolean persistent) {}
 
-    /**
-     * The attachment of the data path to one interface. In a Hook that was read from the kernel, {@code mode} is the
-     * actual XDP mode. In any other Hook it is the desired mode.
-     */
+    /** An attachment to an interface. {@code mode} is the desired mode, or the actual one if read from the kernel. */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
@@ -195,19 +195,9 @@ public record Image(
         }
 
         public Parameters with(
-                Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
+                Set<Integer> guarded, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(
-                    timeouts,
-                    events,
-                    totals,
-                    seed,
-                    limits,
-                    ranges,
-                    hashKey,
-                    onlyDsr,
-                    interfaces,
-                    connections,
-                    retiring);
+                    timeouts, events, totals, seed, limits, ranges, hashKey, onlyDsr, guarded, connections, retiring);
         }
 
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {

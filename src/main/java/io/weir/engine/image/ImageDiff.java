@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -28,6 +27,8 @@ public final class ImageDiff {
 
     private static final Comparator<GroupKey> GROUPS =
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
+    private static final Comparator<Slice> SLICES =
+            Comparator.comparing(Slice::offset).thenComparing(Slice::size);
 
     private static final Comparator<Image.Match> ROUTE_PRECEDENCE = Comparator.comparingInt(ImageDiff::rank);
 
@@ -77,14 +78,11 @@ public final class ImageDiff {
             writes.add(new Write.PutParameters(image.parameters()));
         }
         puts(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
-        puts(
-                changed(installed.slots(), image.slots()),
-                Comparator.comparing(Slice::offset).thenComparing(Slice::size),
-                Write.PutSlots::new);
+        puts(changed(installed.slots(), image.slots()), SLICES, Write.PutSlots::new);
         puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
         // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
-        emptyGroups(this::hasNewUser);
+        emptyGroups(key -> groupsOfNewUsers.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
@@ -111,7 +109,7 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        emptyGroups(key -> !hasNewUser(key));
+        emptyGroups(key -> !groupsOfNewUsers.contains(key.group()));
         new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
             if (!image.targets().containsKey(index)) {
                 writes.add(new Write.RemoveTarget(index, endpoint));
@@ -119,16 +117,10 @@ public final class ImageDiff {
         });
     }
 
-    private boolean hasNewUser(GroupKey key) {
-        return groupsOfNewUsers.contains(key.group());
-    }
-
     private <K, V> void puts(Map<K, V> entries, Comparator<? super K> order, BiFunction<K, V, Write> write) {
-        List<K> keys = new ArrayList<>(entries.keySet());
-        keys.sort(order);
-        for (K key : keys) {
-            writes.add(write.apply(key, Objects.requireNonNull(entries.get(key))));
-        }
+        List<Map.Entry<K, V>> sorted = new ArrayList<>(entries.entrySet());
+        sorted.sort(Map.Entry.comparingByKey(order));
+        sorted.forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
     }
 
     /** Returns the entries of {@code after} that are missing from {@code before} or have a different value there. */

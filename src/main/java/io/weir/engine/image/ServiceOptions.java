@@ -123,12 +123,8 @@ public record ServiceOptions(
     }
 
     public static ServiceOptions of(Proxy proxy, Protocol protocol, Settings settings) {
-        Set<Flag> flags = EnumSet.noneOf(Flag.class);
-        for (Flag flag : Flag.values()) {
-            if (applies(flag, proxy, protocol, settings)) {
-                flags.add(flag);
-            }
-        }
+        Set<Flag> flags = EnumSet.allOf(Flag.class);
+        flags.removeIf(flag -> !applies(flag, proxy, protocol, settings));
         Duration helloTimeout = proxy.option(ProxyOption.HELLO_TIMEOUT)
                 .orElse(flags.contains(Flag.REJECT_UNNAMED) ? HELLO_TIMEOUT_BEFORE_REJECT : HELLO_TIMEOUT);
         return new ServiceOptions(

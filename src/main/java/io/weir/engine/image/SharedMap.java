@@ -142,30 +142,26 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             this.size = before.size;
         }
 
-        @Nullable
-        public V get(K key) {
+        public @Nullable V get(K key) {
             return pieces.get(piece(key)).get(key);
         }
 
-        @Nullable
-        public V put(K key, V value) {
+        /** Sets a value, or removes the key if the value is null. Returns the previous value. */
+        public @Nullable V put(K key, @Nullable V value) {
             int piece = piece(key);
             V old = pieces.get(piece).get(key);
-            if (!value.equals(old)) {
+            if (value == null && old != null) {
+                owned(piece).remove(key);
+                size--;
+            } else if (value != null && !value.equals(old)) {
                 owned(piece).put(key, value);
                 size += old == null ? 1 : 0;
             }
             return old;
         }
 
-        @Nullable
-        public V remove(K key) {
-            V old = get(key);
-            if (old != null) {
-                owned(piece(key)).remove(key);
-                size--;
-            }
-            return old;
+        public @Nullable V remove(K key) {
+            return put(key, null);
         }
 
         private Map<K, V> owned(int index) {

@@ -19,11 +19,6 @@ public interface TargetCounters {
         }
     }
 
-    /**
-     * Reads the counters of the targets with these indices.
-     *
-     * @return the counters by index; unknown targets are absent
-     * @throws DataplaneException if the counters cannot be read
-     */
+    /** Reads the counters of targets, by index. Unknown targets are absent. May throw {@link DataplaneException}. */
     Map<Integer, Reading> tallies(Set<Integer> targets);
 }

@@ -1,11 +1,6 @@
 package io.weir.engine.loop;
 
-/**
- * Exponential backoff, from 100 ms to 10 s.
- *
- * @param failures the number of consecutive failures
- * @param retryAt the time of the next attempt, in milliseconds of the engine's clock
- */
+/** Exponential backoff, from 100 ms to 10 s. {@code retryAt} is in milliseconds of the engine's clock. */
 record Backoff(int failures, long retryAt) {
 
     static final Backoff NONE = new Backoff(0, Long.MIN_VALUE);

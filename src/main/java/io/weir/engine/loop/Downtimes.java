@@ -4,10 +4,9 @@ package io.weir.engine.loop;
 import io.weir.engine.Conditions;
 import io.weir.engine.Downtime;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateMaps;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
-import io.weir.policy.HealthTrack.Status;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,10 +43,7 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /**
-     * Records which targets went down or came up. Compares the parts of the two states with {@code !=}, which is a
-     * cheap way to skip unrelated changes.
-     */
+    /** Records which targets went down or came up. Compares by identity, which cheaply skips unrelated changes. */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -58,9 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the targets that were removed from the configuration. Finding them is slow, so a cheap test comes
-        // first. A removed target loses its health result. If every target in "periods" still has a result, none of
-        // them was removed.
+        // Forget the removed targets. Finding them is slow, so skip the search if all targets in "periods" still have a
+        // health result, which a removed target would have lost.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }
@@ -75,24 +70,10 @@ final class Downtimes {
     }
 
     private static Set<ProxyTarget> downTargets(Conditions conditions) {
-        Set<ProxyTarget> down = new HashSet<>();
-        conditions.health().forEach((target, health) -> {
-            if (health.status() == Status.UNHEALTHY) {
-                down.add(target);
-            }
-        });
-        conditions.forced().forEach((target, isUp) -> {
-            if (isUp) {
-                down.remove(target);
-            } else {
-                down.add(target);
-            }
-        });
-        conditions.circuits().forEach((target, circuit) -> {
-            if (circuit instanceof Circuit.Open) {
-                down.add(target);
-            }
-        });
+        Set<ProxyTarget> down = StateMaps.unhealthy(conditions);
+        down.removeAll(conditions.forced().keySet());
+        down.addAll(StateMaps.keys(conditions.forced(), isUp -> !isUp));
+        down.addAll(StateMaps.keys(conditions.circuits(), circuit -> circuit instanceof Circuit.Open));
         return down;
     }
 }

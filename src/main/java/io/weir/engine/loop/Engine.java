@@ -149,12 +149,7 @@ public final class Engine implements AutoCloseable {
         }
     }
 
-    /**
-     * Runs one iteration of the loop: handles queued events and due timers.
-     *
-     * @param now the time in milliseconds, always from the same clock
-     * @return the number of events that were handled
-     */
+    /** Handles queued events and due timers at {@code now}, in milliseconds. Returns the number of events. */
     public int runOnce(long now) {
         long generation = publisher.latest().generation();
         int taken = reconciliation.turn(mailbox, now);

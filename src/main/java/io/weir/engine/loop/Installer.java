@@ -2,12 +2,18 @@ package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot.HookStatus;
+import io.weir.engine.Snapshot.Purpose;
+import io.weir.engine.facts.Event;
+import io.weir.engine.facts.State;
 import io.weir.engine.image.Dataplane;
+import io.weir.engine.image.Dataplane.Attachment;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.engine.image.ImageDiff;
 import io.weir.engine.image.Write;
-import io.weir.engine.plan.SnapshotBuilder;
+import io.weir.engine.plan.Hooks;
+import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import java.util.ArrayList;
@@ -28,13 +34,8 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /**
-     * A failure to attach to or detach from an interface.
-     *
-     * @param wanted the attachment that was requested; empty for a detach
-     * @param backoff delays retries of the same request. A different request is tried at once
-     */
-    private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
+    /** A failed attach or detach. {@code backoff} delays only retries of the same write. */
+    private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
     private final Map<String, HookFailure> hookFailures = new HashMap<>();
@@ -53,13 +54,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to add SNI routes to a proxy that has none, if the kernel cannot load the SNI programs. Such a change
-     * would make the proxy stop accepting connections.
-     *
-     * <p>At startup, {@code before} is empty and nothing is refused. Refusing the initial configuration would stop
-     * every proxy.
-     *
-     * @throws RefusedException if the change is refused
+     * Refuses to give a proxy its first SNI routes if the kernel cannot load the SNI programs, because the proxy would
+     * stop accepting connections. The initial configuration is never refused, because that would stop every proxy.
      */
     void requireServable(Optional<Desired> before, Optional<Desired> after) {
         if (before.isEmpty() || after.isEmpty()) {
@@ -68,10 +64,10 @@ final class Installer {
         Set<String> gaining = withSniRoutes(after.get());
         gaining.removeAll(withSniRoutes(before.get()));
         if (!gaining.isEmpty()) {
-            dataplane.loadDelayedBinding().ifPresent(why -> {
+            dataplane.loadDelayedBinding().ifPresent(error -> {
                 throw new RefusedException(
                         RefusedException.Reason.UNSUPPORTED,
-                        "no SNI routes can be added to " + String.join(", ", gaining) + ": " + why);
+                        "no SNI routes can be added to " + String.join(", ", gaining) + ": " + error);
             });
         }
     }
@@ -100,25 +96,23 @@ final class Installer {
         Map<String, Hook> hooks = new HashMap<>(image.hooks());
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
-            if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // An attach has failed, so the configuration change may be rolled back. A rollback needs the old
-                // interfaces, so do not detach from them.
-                restore(hooks, detach.interfaceName(), before);
-                continue;
-            }
-            Optional<String> failure = switch (write) {
-                case Write.Attach attach ->
-                    hook(attach, attach.interfaceName(), Optional.of(attach.hook()), now, newFailures);
-                case Write.Detach detach -> hook(detach, detach.interfaceName(), Optional.empty(), now, newFailures);
-                default -> {
-                    dataplane.apply(write);
-                    yield Optional.empty();
+            switch (write) {
+                case Write.Attach(String name, Hook _) -> {
+                    if (!tryHook(write, name, now, newFailures)) {
+                        restore(hooks, name, before);
+                    }
                 }
-            };
-            failure.ifPresent(name -> restore(hooks, name, before));
+                case Write.Detach(String name) -> {
+                    // After a failed attach, stay attached: a rollback would need the old interfaces.
+                    if (!newFailures.isEmpty() || !tryHook(write, name, now, newFailures)) {
+                        restore(hooks, name, before);
+                    }
+                }
+                default -> dataplane.apply(write);
+            }
         }
         dataplane.tidy();
-        installed = Optional.of(hooks.equals(image.hooks()) ? image : withHooks(image, hooks));
+        installed = Optional.of(hooks.equals(image.hooks()) ? image : image.withHooks(hooks));
         return newFailures;
     }
 
@@ -137,45 +131,29 @@ final class Installer {
         return writes;
     }
 
-    /** Attaches the data path to an interface or detaches it. Returns the interface's name on failure. */
-    private Optional<String> hook(
-            Write write, String name, Optional<Hook> wanted, long now, Map<String, String> newFailures) {
-        Optional<Backoff> again = Optional.ofNullable(hookFailures.get(name))
-                .filter(failure -> failure.wanted().equals(wanted))
-                .map(HookFailure::backoff);
-        if (again.filter(backoff -> !backoff.allows(now)).isPresent()) {
-            return Optional.of(name);
+    /** Attaches the data path to an interface or detaches it. Returns whether that succeeded. */
+    private boolean tryHook(Write write, String name, long now, Map<String, String> newFailures) {
+        HookFailure last = hookFailures.get(name);
+        Backoff backoff = last != null && last.write().equals(write) ? last.backoff() : Backoff.NONE;
+        if (!backoff.allows(now)) {
+            return false;
         }
         try {
             dataplane.apply(write);
             hookFailures.remove(name);
-            return Optional.empty();
+            return true;
         } catch (DataplaneException refused) {
             String message = String.valueOf(refused.getMessage());
-            hookFailures.put(
-                    name,
-                    new HookFailure(wanted, message, again.orElse(Backoff.NONE).failed(now)));
-            if (again.isEmpty()) {
+            hookFailures.put(name, new HookFailure(write, message, backoff.failed(now)));
+            if (backoff.failures() == 0) {
                 newFailures.put(name, message);
             }
-            return Optional.of(name);
+            return false;
         }
     }
 
     private static void restore(Map<String, Hook> hooks, String name, Image before) {
         hooks.compute(name, (_, _) -> before.hooks().get(name));
-    }
-
-    private static Image withHooks(Image image, Map<String, Hook> hooks) {
-        return new Image(
-                image.targets(),
-                image.slots(),
-                image.groups(),
-                image.services(),
-                image.routes(),
-                image.ports(),
-                Map.copyOf(hooks),
-                image.parameters());
     }
 
     void networkChanged() {
@@ -194,15 +172,42 @@ final class Installer {
         return hookFailures.values().stream().map(HookFailure::message).sorted().findFirst();
     }
 
-    /** Returns the attach mode or the attach error of each interface, for status reports. */
-    SnapshotBuilder.HookOutcome outcome() {
-        Map<String, Dataplane.Attachment> reported = dataplane.attachments();
-        Map<String, Dataplane.Attachment> attached = new HashMap<>();
-        installed.ifPresent(image -> image.hooks()
-                .forEach((name, hook) -> attached.put(
-                        name, reported.getOrDefault(name, new Dataplane.Attachment(hook.mode(), "as configured")))));
-        Map<String, String> failures = new HashMap<>();
-        hookFailures.forEach((name, failure) -> failures.put(name, failure.message()));
-        return new SnapshotBuilder.HookOutcome(attached, failures);
+    /** Returns the status of each interface that is attached or should be, sorted by name. */
+    List<HookStatus> hookStatuses(State state, ImagePlan plan) {
+        Map<String, Attachment> reported = dataplane.attachments();
+        Map<String, Hook> hooks = installed.map(Image::hooks).orElse(Map.of());
+        Map<String, Set<Purpose>> interfaces = Hooks.purposes(state, plan.replies());
+        plan.image().hooks().keySet().forEach(name -> interfaces.putIfAbsent(name, Set.of()));
+        List<HookStatus> statuses = new ArrayList<>();
+        interfaces.forEach((name, purposes) -> {
+            Optional<Attachment> attachment = Optional.ofNullable(hooks.get(name))
+                    .map(hook -> reported.getOrDefault(name, new Attachment(hook.mode(), "as configured")));
+            statuses.add(hookStatus(name, purposes, attachment, state, plan));
+        });
+        return List.copyOf(statuses);
+    }
+
+    private HookStatus hookStatus(
+            String name, Set<Purpose> purposes, Optional<Attachment> attachment, State state, ImagePlan plan) {
+        int index = state.link(name).map(Event.Link::index).orElse(0);
+        if (index == 0) {
+            String text = attachment.isPresent()
+                    ? "the interface was renamed: correct the configuration"
+                    : "there is no interface of this name";
+            return new HookStatus(name, purposes, 0, attachment.map(Attachment::mode), text);
+        }
+        if (Hooks.isDetachedByOperator(state, name)) {
+            return new HookStatus(name, purposes, index, Optional.empty(), "detached by the operator");
+        }
+        if (hookFailures.get(name) instanceof HookFailure failure) {
+            return new HookStatus(name, purposes, index, Optional.empty(), failure.message());
+        }
+        if (attachment.isEmpty()) {
+            return new HookStatus(name, purposes, index, Optional.empty(), "not attached yet");
+        }
+        String text = plan.retirements().since().containsKey(index)
+                ? "no listener is left; it is detached when its connections have ended"
+                : attachment.get().why();
+        return new HookStatus(name, purposes, index, attachment.map(Attachment::mode), text);
     }
 }

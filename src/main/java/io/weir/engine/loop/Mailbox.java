@@ -49,11 +49,8 @@ final class Mailbox {
     }
 
     /**
-     * Queues a fact, and merges queue entries as a merge sort does: two single facts become a pair, two pairs become a
-     * group of four, and so on.
-     *
-     * <p>Merging every new fact into one large entry would be too slow, because each merge copies both entries. It
-     * would take quadratic time when thousands of targets change at once.
+     * Queues a fact, and merges entries as a merge sort does: two facts become a pair, two pairs a group of four, and
+     * so on. Each merge copies both entries, so merging every fact into one entry would take quadratic time.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
@@ -67,10 +64,8 @@ final class Mailbox {
 
     synchronized List<Fact> takeFacts() {
         List<Fact> taken = facts.values().stream()
-                .map(queued -> queued.stream()
-                        .reduce((earlier, later) -> later.after(earlier))
-                        .orElseThrow()
-                        .fact())
+                .flatMap(queued -> queued.stream().reduce((earlier, later) -> later.after(earlier)).stream())
+                .map(Merged::fact)
                 .toList();
         facts.clear();
         return taken;

@@ -45,10 +45,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes to the peers, and starts collecting again.
-     *
-     * <p>Failed health checks can open a circuit breaker. In that case, only the check result is sent, and not the
-     * breaker's state. The reason is that peers can verify a check result themselves.
+     * Sends the collected changes to the peers, and starts collecting again. If failed health checks have opened a
+     * circuit breaker, only the check result is sent, because peers can verify that result themselves.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

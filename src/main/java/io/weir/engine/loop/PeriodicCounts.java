@@ -5,11 +5,11 @@ import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateMaps;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.engine.plan.ImagePlan;
-import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Drain;
@@ -17,7 +17,6 @@ import io.weir.policy.Recovery;
 import io.weir.policy.Sample;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,10 +38,7 @@ final class PeriodicCounts {
     /** Each target's counters as they were last read for the circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
 
-    /**
-     * The target indices and proxy ids that the BPF maps use. A removed target stays in {@code targets} until its index
-     * is freed.
-     */
+    /** The target indices and proxy ids in the BPF maps. A removed target stays listed until its index is freed. */
     private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
         static Numbers of(Optional<ImagePlan> plan) {
             return plan.map(ImagePlan::ids)
@@ -62,49 +58,41 @@ final class PeriodicCounts {
         if (state.desired().isEmpty()) {
             return Long.MAX_VALUE;
         }
-        Desired desired = state.desired().get();
         long next = Long.MAX_VALUE;
-        if (wantsCircuits(state, desired)) {
-            next = Math.min(next, circuitsAt);
+        if (wantsCircuits(state)) {
+            next = circuitsAt;
         } else {
             previous = Map.of(); // so that a circuit breaker that is enabled later does not count old errors
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
         }
-        Duration step = desired.settings().control().health().recoveryStep();
+        Duration step = state.settings().control().health().recoveryStep();
         for (long since : state.conditions().backSince().values()) {
             next = Math.min(next, Recovery.nextChange(since, step, now).orElse(now));
         }
         return next;
     }
 
-    /**
-     * Reads the counters for circuit breakers and drains, if their interval has passed.
-     *
-     * @throws DataplaneException if the counters cannot be read. The read is retried after the next interval
-     */
+    /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
     Optional<Event.Counted> due(State state, Optional<ImagePlan> plan, long now) {
         if (state.desired().isEmpty()) {
             return Optional.empty();
         }
-        Desired desired = state.desired().get();
-        boolean circuits = wantsCircuits(state, desired) && circuitsAt <= now;
+        boolean circuits = wantsCircuits(state) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
 
         if (!circuits && !drains) {
             return Optional.empty();
         }
         circuitsAt = circuits ? now + CIRCUITS_EVERY_MS : circuitsAt;
-        drainsAt = drains
-                ? now + desired.settings().control().drains().checkInterval().toMillis()
-                : drainsAt;
+        Duration drainInterval = state.settings().control().drains().checkInterval();
+        drainsAt = drains ? now + drainInterval.toMillis() : drainsAt;
         Numbers numbers = Numbers.of(plan);
         Map<ProxyTarget, Long> remaining = drains ? remaining(state, numbers) : Map.of();
-        return Optional.of(
-                circuits
-                        ? countForCircuits(numbers, remaining)
-                        : new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
+        return circuits
+                ? Optional.of(countForCircuits(numbers, remaining))
+                : Optional.of(new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
     }
 
     /** Adds this node's connection counts to an event that starts a drain. Returns other events unchanged. */
@@ -124,10 +112,7 @@ final class PeriodicCounts {
         };
     }
 
-    /**
-     * Counts a target's connections for a drain that a peer has requested. Returns 0 if the counters cannot be read,
-     * because an exception would prevent the drain from starting.
-     */
+    /** Returns 0 if the counters cannot be read, so that a drain that a peer has requested still starts. */
     private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
         try {
             return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
@@ -140,7 +125,7 @@ final class PeriodicCounts {
 
     /** Counts a target's active flows by proxy name. If {@code only} is present, only that proxy is counted. */
     private Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
-        List<Integer> indices = indices(target, numbers);
+        Set<Integer> indices = indices(target, numbers);
         Map<Integer, Long> former = countsOfFormerProxies(numbers);
         Map<String, Long> connections = new HashMap<>();
         numbers.proxies().forEach((name, proxy) -> {
@@ -152,11 +137,8 @@ final class PeriodicCounts {
     }
 
     /** Finds a target's indices in the BPF maps. This is a linear search, so do not repeat it for every proxy. */
-    private static List<Integer> indices(Endpoint target, Numbers numbers) {
-        return numbers.targets().entrySet().stream()
-                .filter(entry -> entry.getValue().equals(target))
-                .map(Map.Entry::getKey)
-                .toList();
+    private static Set<Integer> indices(Endpoint target, Numbers numbers) {
+        return StateMaps.keys(numbers.targets(), target::equals);
     }
 
     /**
@@ -168,7 +150,7 @@ final class PeriodicCounts {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
     }
 
-    private long connections(int proxy, List<Integer> indices, Map<Integer, Long> former) {
+    private long connections(int proxy, Set<Integer> indices, Map<Integer, Long> former) {
         return indices.stream()
                 .mapToLong(index -> Math.max(0, activeFlows.flowsOn(proxy, index) + former.getOrDefault(index, 0L)))
                 .sum();
@@ -186,8 +168,7 @@ final class PeriodicCounts {
             totals.put(endpoint, reading.total());
             Reading before = previous.getOrDefault(index, reading);
             reading.byProxy().forEach((proxy, after) -> {
-                String name = names.get(proxy);
-                if (name != null) {
+                if (names.get(proxy) instanceof String name) {
                     samples.put(new ProxyTarget(name, endpoint), increase(before.of(proxy), after));
                 }
             });
@@ -222,21 +203,18 @@ final class PeriodicCounts {
         return remaining;
     }
 
-    private static boolean wantsCircuits(State state, Desired desired) {
+    private static boolean wantsCircuits(State state) {
         return !state.conditions().circuits().isEmpty()
-                || desired.proxies().stream()
-                        .anyMatch(proxy ->
-                                proxy.circuitBreaker(desired.settings()).enabled());
+                || state.proxies().stream()
+                        .anyMatch(
+                                proxy -> proxy.circuitBreaker(state.settings()).enabled());
     }
 
     private static boolean wantsDrains(State state) {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /**
-     * Whether the connections of a drained target must still be counted. This is true while the drain is running. After
-     * the drain has timed out, it is true as long as connections remain.
-     */
+    /** Connections are counted while a drain runs, and after its timeout for as long as some remain. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

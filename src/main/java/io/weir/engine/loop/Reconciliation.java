@@ -111,10 +111,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state: first the events from peers, then the local ones.
-     *
-     * <p>Only changes after the latest {@code peerUpdates.begin()} are sent to the peers. So this method calls
-     * {@code begin()} again before the local events. The peers then do not get their own changes back.
+     * Applies the peers' events, and then the local ones. Only changes after the latest {@code peerUpdates.begin()} are
+     * sent, so the second call of it keeps the peers from getting their own changes back.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -179,28 +177,22 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            // The set "idle" holds the removed targets that have no flows left and can be freed. The first batch of
-            // commands may put one of these targets back into use. So the set is valid only for the first batch.
-            Set<Integer> first = idle;
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
-                reconcile(batch, first, now);
-                first = Set.of();
+                reconcile(batch, idle, now);
+                idle = Set.of(); // the batch may have put an idle target back into use
             }
         }
     }
 
     private void reconcile(List<PendingCommand> commands, Set<Integer> idle, long now) {
         State before = state;
-        List<PendingCommand> accepted = List.of();
         try {
             Installed installed = installed(idle, now);
             publisher.clearError();
-            accepted = accept(commands, installed, now);
+            List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             List<String> commandErrors = commandErrors(hookErrors);
-            boolean isReportedByCaller =
-                    !accepted.isEmpty() && !commandErrors.isEmpty(); // the caller sees the error, so do not log it
-            if (!isReportedByCaller) {
+            if (accepted.isEmpty() || commandErrors.isEmpty()) { // otherwise a caller gets the error
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (!commandErrors.isEmpty() && mustRollBack(commands, before)) {
@@ -311,14 +303,13 @@ final class Reconciliation {
     }
 
     /**
-     * Returns the attach errors that make a command fail. An error is ignored if Weir chose the interface itself, only
-     * to receive the targets' replies. Such an interface is optional, because Weir can translate the replies at egress
-     * instead.
+     * Returns the attach errors that make a command fail. An interface that Weir chose only to receive the targets'
+     * replies is optional, because Weir can translate the replies at egress instead.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                .filter(error -> plan.filter(known -> Hooks.isOnlyFound(state, known.replies(), error.getKey()))
-                        .isEmpty())
+                .filter(error ->
+                        !Hooks.isOnlyForReplies(state, plan.orElseThrow().replies(), error.getKey()))
                 .map(Map.Entry::getValue)
                 .toList();
     }

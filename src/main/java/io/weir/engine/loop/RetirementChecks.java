@@ -56,8 +56,7 @@ final class RetirementChecks {
         nextIdleCheck = now + INTERVAL_MS;
         Set<Integer> idle = new HashSet<>();
         try {
-            for (int index :
-                    ReuseDelay.waiting(plan.ids(), state.desired().get().settings(), now)) {
+            for (int index : ReuseDelay.waiting(plan.ids(), state.settings(), now)) {
                 if (flows.flowsOn(index) <= 0) {
                     idle.add(index);
                 }

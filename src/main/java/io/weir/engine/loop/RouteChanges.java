@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
+/** Finds the routes that were added, replaced or removed between two snapshots. */
 final class RouteChanges {
 
     private RouteChanges() {}
@@ -61,11 +62,14 @@ final class RouteChanges {
 
     private static Optional<RouteChange> change(String proxy, Kind kind, Versions<Choice> route) {
         Choice last = route.after().or(route::before).orElseThrow();
-        Action action =
-                route.before().isEmpty() ? Action.ADDED : route.after().isEmpty() ? Action.REMOVED : Action.REPLACED;
-        return action == Action.REPLACED && last.isLike(route.before().orElseThrow())
-                ? Optional.empty()
-                : Optional.of(new RouteChange(proxy, kind, route.name(), action, last.group(), last.persistent()));
+        Action action = route.before().isEmpty() ? Action.ADDED : Action.REMOVED;
+        if (route.before().isPresent() && route.after().isPresent()) {
+            if (last.isLike(route.before().get())) {
+                return Optional.empty();
+            }
+            action = Action.REPLACED;
+        }
+        return Optional.of(new RouteChange(proxy, kind, route.name(), action, last.group(), last.persistent()));
     }
 
     private static <T> List<Versions<T>> differing(Versions<List<T>> lists, Function<T, String> naming) {

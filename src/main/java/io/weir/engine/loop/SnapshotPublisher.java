@@ -8,7 +8,6 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.plan.ImagePlan;
-import io.weir.engine.plan.SnapshotBuilder;
 import io.weir.model.Feed;
 import io.weir.model.ProxyTarget;
 import java.time.Duration;
@@ -89,12 +88,11 @@ final class SnapshotPublisher {
         latest = new Snapshot(
                 before.generation() + 1,
                 plan.filter(planned -> installer.holds(planned.image())).isPresent(),
-                plan.map(_ -> state.desired().orElseThrow().settings()),
+                plan.map(_ -> state.settings()),
                 plan.map(planned -> planned.statuses().toList()).orElse(List.of()),
-                plan.map(planned -> SnapshotBuilder.hooks(state, planned, installer.outcome()))
-                        .orElse(List.of()),
+                plan.map(planned -> installer.hookStatuses(state, planned)).orElse(List.of()),
                 plan.isPresent() ? plan.get().ids().targets().endpoints() : Map.of(),
-                plan.map(SnapshotBuilder::proxyNames).orElse(Map.of()),
+                plan.map(ImagePlan::proxyNames).orElse(Map.of()),
                 state.conditions(),
                 lastError.or(installer::hookError),
                 errors,
@@ -107,11 +105,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. The engine keeps the state of a removed target for a while, but
-     * must not publish health notices for it.
-     *
-     * <p>Such a notice could be wrong. Peers stop checking a removed target. They then report the target as healthy,
-     * even if it is still down.
+     * Whether service discovery has removed the target. The engine keeps its state for a while, but publishes no health
+     * notices for it: peers stop checking a removed target, and then report it as healthy even if it is down.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -8,6 +8,7 @@ import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.IpAddress.Family;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number.
@@ -30,22 +32,19 @@ final class GroupNumbers {
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
     private final UseCounts uses;
-    private final Map<Integer, Long> freed = new HashMap<>();
+    private final Map<Integer, Long> freed;
     private final BitSet taken;
     private final Set<Integer> inMaps;
     private final TableNumbers tables;
     private final long now;
 
     /** The new groups and their reference counts. Kept in configuration order, so that numbering is reproducible. */
-    private final Map<GroupKind, Integer> fresh = new LinkedHashMap<>();
+    private final Map<GroupKind, Integer> added = new LinkedHashMap<>();
 
-    private final Set<GroupKind> loose = new LinkedHashSet<>();
+    private final Set<GroupKind> released = new LinkedHashSet<>();
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * Starts a new assignment of the numbers that identify target groups in the BPF maps.
-     *
-     * @param before the previous assignment
      * @param inMaps the numbers that the BPF maps still contain, and that therefore cannot be reused yet
      * @param unclaimed the groups that were found in the maps after a restart. They are freed unless a listener or
      *     route claims them
@@ -57,31 +56,23 @@ final class GroupNumbers {
         numbers = before.numbers().edit();
         uses = before.uses().copy();
         taken = (BitSet) before.taken().clone();
-        loose.addAll(unclaimed);
-        before.freed().forEach((number, since) -> {
-            if (inMaps.contains(number)) {
-                freed.put(number, now);
-            } else if (ReuseDelay.isOver(since, ReuseDelay.IN_FLIGHT_MS, now)) {
-                taken.clear(number);
-            } else {
-                freed.put(number, since);
-            }
-        });
+        released.addAll(unclaimed);
+        freed = ReuseDelay.expire(before.freed(), inMaps, now, taken::clear);
     }
 
     void claim(GroupKind kind) {
         Integer number = numbers.get(kind);
-        int users = number == null ? fresh.merge(kind, 1, Integer::sum) : uses.add(number, 1);
+        int users = number == null ? added.merge(kind, 1, Integer::sum) : uses.add(number, 1);
         if (users == 1) {
-            tables.claim(kind);
+            tables.use(kind, 1);
         }
     }
 
     /** Decrements a group's reference count. Make all {@link #claim} calls first, so that no used group is freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
-            tables.release(kind);
-            loose.add(kind);
+            tables.use(kind, -1);
+            released.add(kind);
         }
     }
 
@@ -93,20 +84,16 @@ final class GroupNumbers {
         return number;
     }
 
-    /**
-     * Records that a listener or route no longer uses the group with this number.
-     *
-     * @param to the group that the listener or route uses instead, if any
-     */
-    void switches(int number, Optional<GroupKind> to) {
+    /** Records that a listener or route has switched from the group with this number to another group, or to none. */
+    void switches(int number, @Nullable GroupKind to) {
         if (uses.of(number) == 0) {
-            switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);
+            switches.computeIfAbsent(number, _ -> new HashSet<>()).add(Optional.ofNullable(to));
         }
     }
 
     /** The groups that no listener or route uses any more. */
     Set<GroupKind> gone() {
-        Set<GroupKind> gone = new LinkedHashSet<>(loose);
+        Set<GroupKind> gone = new LinkedHashSet<>(released);
         gone.removeIf(kind -> uses.of(of(kind)) > 0);
         return gone;
     }
@@ -132,17 +119,15 @@ final class GroupNumbers {
         }
         Map<GroupKind, Integer> inherited = new HashMap<>();
         switches.forEach((number, kinds) -> {
-            if (kinds.size() == 1) {
-                kinds.iterator()
-                        .next()
-                        .filter(fresh::containsKey)
-                        .ifPresent(kind -> inherited.putIfAbsent(kind, number));
+            GroupKind successor = kinds.iterator().next().orElse(null);
+            if (kinds.size() == 1 && successor != null && added.containsKey(successor)) {
+                inherited.putIfAbsent(successor, number);
             }
         });
         inherited.values().forEach(taken::set);
-        fresh.forEach((kind, users) -> {
+        added.forEach((kind, users) -> {
             Integer before = inherited.get(kind);
-            int number = before == null ? free() : before;
+            int number = before == null ? nextFree() : before;
             taken.set(number);
             freed.remove(number);
             numbers.put(kind, number);
@@ -150,7 +135,7 @@ final class GroupNumbers {
         });
     }
 
-    private int free() {
+    private int nextFree() {
         int number = taken.nextClearBit(Ids.FIRST);
         while (inMaps.contains(number)) {
             number = taken.nextClearBit(number + 1);
@@ -162,6 +147,6 @@ final class GroupNumbers {
     }
 
     Ids.Groups done() {
-        return new Ids.Groups(numbers.done(), uses, Ids.frozen(freed), taken);
+        return new Ids.Groups(numbers.done(), uses, Collections.unmodifiableMap(freed), taken);
     }
 }

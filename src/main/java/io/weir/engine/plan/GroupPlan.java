@@ -26,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -82,13 +81,13 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /** A configured or discovered target. A host name counts as one server, even if it has several addresses. */
     private record Server(Target target, List<Endpoint> endpoints, int tier) {}
 
-    static GroupPlan of(Group group, Proxy proxy, WeightInputs weighing, TableOrder order, State state) {
+    static GroupPlan of(Group group, Proxy proxy, WeightInputs inputs, TableOrder order, State state) {
         Optional<Family> vipFamily = proxy.listen().family().filter(_ -> proxy.hasTunnel());
         Set<Endpoint> tunnelled = new HashSet<>();
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
                 ? vipFamily.orElseThrow()
                 : target.address().family();
-        boolean isLeast = order == TableOrder.ROUND_ROBIN && weighing.algorithm() == Algorithm.LEAST_CONNECTIONS;
+        boolean isLeast = order == TableOrder.ROUND_ROBIN && inputs.algorithm() == Algorithm.LEAST_CONNECTIONS;
         List<Place> places = new ArrayList<>();
         Set<Endpoint> backups = new HashSet<>();
         int position = 0;
@@ -107,31 +106,27 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 }
                 Candidate configured = Candidate.of(target.weight())
                         .sharedAmong(Math.max(1, endpoints.size()))
-                        .leastConnections(isLeast && !weighing.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
+                        .leastConnections(isLeast && !inputs.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
                 boolean isBackup = group.options(target).backup() || server.tier() > 0;
-                addPlaces(
-                        places,
-                        server,
-                        new Backups.Member(configured, UnhealthyOrigin.NONE, isBackup, position + server.tier()),
-                        proxy,
-                        state);
+                var member = new Backups.Member(configured, UnhealthyOrigin.NONE, isBackup, position + server.tier());
+                addPlaces(places, server, member, proxy, state);
             }
             position += servers.getLast().tier() + 1;
         }
-        Effective[] effective = effective(places, clientFamily, weighing);
+        Effective[] effective = effective(places, clientFamily, inputs);
         List<PlannedTarget> planned = new ArrayList<>();
         for (int i = 0; i < effective.length; i++) {
             Place place = places.get(i);
             Effective share = isLeast && effective[i].reason() instanceof Weights.Reason.Configured
                     ? new Effective(effective[i].weight(), effective[i].parts(), new Weights.Reason.FewestConnections())
                     : effective[i];
-            planned.add(new PlannedTarget(place.target(), place.endpoint(), share, keepsClients(place, weighing)));
+            planned.add(new PlannedTarget(place.target(), place.endpoint(), share, keepsClients(place, inputs)));
         }
         return new GroupPlan(
                 List.copyOf(planned),
                 Set.copyOf(backups),
-                demand(planned, clientFamily, servingFamily(planned, Family.V4, weighing), order),
-                demand(planned, clientFamily, servingFamily(planned, Family.V6, weighing), order));
+                demand(planned, clientFamily, servingFamily(planned, Family.V4, inputs), order),
+                demand(planned, clientFamily, servingFamily(planned, Family.V6, inputs), order));
     }
 
     /** Returns the servers discovered for a configured target, sorted by tier, or else the target itself. */
@@ -177,8 +172,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
      * Returns the address family of the targets that serve clients of the given family. Target health is ignored, so
      * that a client's packets are either always or never translated between IPv4 and IPv6.
      */
-    private static Family servingFamily(List<PlannedTarget> targets, Family clients, WeightInputs weighing) {
-        if (!weighing.crossesFamilies()) {
+    private static Family servingFamily(List<PlannedTarget> targets, Family clients, WeightInputs inputs) {
+        if (!inputs.crossesFamilies()) {
             return clients;
         }
         List<Family> present = targets.stream()
@@ -189,29 +184,21 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether a target that gets no new clients keeps its existing UDP flows and session persistence entries. It keeps
-     * them in two cases:
-     *
-     * <ul>
-     *   <li>Its drain is still in progress.
-     *   <li>The proxy stores persistence entries, and the target is excluded only because it is drained or has weight
-     *       0. FTP needs this: an open control connection can start data connections, which must reach the same server.
-     * </ul>
+     * Whether a target that gets no new clients keeps its UDP flows and persistence entries. It does so during a drain.
+     * With stored persistence, it also does so if it is excluded only by a finished drain or by weight 0. FTP needs
+     * that: an open control connection can start data connections, which must reach the same server.
      */
-    private static boolean keepsClients(Place place, WeightInputs weighing) {
+    private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
         return place.adjustment().keepsDatagrams()
-                || weighing.storesClients()
+                || inputs.storesClients()
                         && !exclusions.isEmpty()
                         && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).containsAll(exclusions);
     }
 
-    /**
-     * Computes the effective weights separately for IPv4 and IPv6 clients. A target whose host name is unresolved is
-     * included in both computations.
-     */
+    /** Computes the weights separately for IPv4 and IPv6 clients. An unresolved target is included in both. */
     private static Effective[] effective(
-            List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs weighing) {
+            List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs inputs) {
         Effective[] effective = new Effective[places.size()];
         for (Family family : Family.values()) {
             int[] members = new int[effective.length];
@@ -229,8 +216,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 continue;
             }
             List<Candidate> group =
-                    UnhealthyOrigin.readmitted(weighing.backups().applied(all), doubts, weighing.whenNoTarget());
-            List<Effective> shares = Weights.effective(group, weighing.whenNoTarget());
+                    UnhealthyOrigin.readmitted(inputs.backups().applied(all), doubts, inputs.whenNoTarget());
+            List<Effective> shares = Weights.effective(group, inputs.whenNoTarget());
             for (int i = 0; i < all.size(); i++) {
                 if (effective[members[i]] == null || isLast(effective[members[i]])) {
                     effective[members[i]] = shares.get(i);
@@ -246,8 +233,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
     /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
     static boolean isReachable(Endpoint endpoint, State state) {
-        return endpoint.zone().isEmpty()
-                || state.links().orElse(Map.of()).containsKey(endpoint.zone().get());
+        return endpoint.zone().isEmpty() || state.link(endpoint.zone().get()).isPresent();
     }
 
     /** Collects the weights for the IPv4 or IPv6 table. An endpoint listed twice gets the sum of its weights. */
@@ -262,13 +248,13 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         sorted.sort((one, other) -> one.place().compareTo(other.place())); // usually already sorted, so this is cheap
         int[] configured = new int[sorted.size()];
         List<Member> members = new ArrayList<>();
-        int different = 0;
-        for (int i = 0; i < sorted.size(); different++) {
+        int distinct = 0;
+        for (int i = 0; i < sorted.size(); distinct++) {
             Endpoint place = sorted.get(i).place();
             int effective = 0;
             boolean keepsDatagrams = false;
             for (; i < sorted.size() && sorted.get(i).place().equals(place); i++) {
-                configured[different] += sorted.get(i).target().weight();
+                configured[distinct] += sorted.get(i).target().weight();
                 effective += sorted.get(i).effective().parts();
                 keepsDatagrams |= sorted.get(i).keepsDatagrams();
             }
@@ -279,7 +265,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         if (members.isEmpty()) {
             return new TableDemand(List.of(), List.of(), order);
         }
-        List<Integer> sizes = TableSize.choices(Arrays.copyOf(configured, different));
+        List<Integer> sizes = TableSize.choices(Arrays.copyOf(configured, distinct));
         int[] weights = Member.weights(members);
         if (order == TableOrder.ROUND_ROBIN) {
             sizes = RoundRobinTable.sizes(weights, sizes);

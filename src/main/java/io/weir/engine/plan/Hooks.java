@@ -1,18 +1,17 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.Snapshot.Purpose;
-import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateMaps;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
-import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
-import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,48 +25,36 @@ public final class Hooks {
     private Hooks() {}
 
     static Map<String, Hook> wanted(State state, ReplyPaths replies, Image installed) {
-        Desired desired = state.desired().orElseThrow();
-        Settings.XdpMode mode = desired.settings().xdpMode();
+        Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state, replies).keySet()) {
             // Use TC mode on the loopback interface if Weir attaches there for local clients, or automatically for the
             // targets' replies. That interface has no native XDP, and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
-                    && (isOnlyFound(state, replies, name)
-                            || desired.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
-            link(state, name)
+                    && (isOnlyForReplies(state, replies, name)
+                            || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
+            state.link(name)
                     .map(link -> new Hook(link.index(), needsTc ? Settings.XdpMode.TC : mode))
                     .or(() -> renamed(state, installed, name))
                     .ifPresent(hook -> hooks.put(name, hook));
         }
-        if (!arePathsKnown(state)) {
+        if (state.observed().paths().isEmpty()
+                && state.settings().replyInterfaces().isEmpty()) {
             keepInstalled(state, installed, hooks);
         }
-        state.overrides().forEach((name, attached) -> {
-            if (!attached) {
-                hooks.remove(name);
-            }
-        });
+        hooks.keySet().removeIf(name -> isDetachedByOperator(state, name));
         return hooks;
     }
 
     /** Returns the interfaces that Weir should attach to, each with its reasons. Some may not exist at the moment. */
-    static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
+    public static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
-        Desired desired = state.desired().orElseThrow();
         Set<String> listening = new HashSet<>();
-        desired.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy)));
+        state.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy)));
         listening.forEach(name -> add(purposes, name, Purpose.LISTEN));
-        desired.settings()
-                .replyInterfaces()
-                .<Collection<String>>map(names -> names)
-                .orElseGet(() -> replyInterfaces(desired, replies))
-                .forEach(name -> add(purposes, name, Purpose.REPLY));
-        state.overrides().forEach((name, attached) -> {
-            if (attached) {
-                add(purposes, name, Purpose.OPERATOR);
-            }
-        });
+        List<String> replying = state.settings().replyInterfaces().orElseGet(() -> replyInterfaces(state, replies));
+        replying.forEach(name -> add(purposes, name, Purpose.REPLY));
+        StateMaps.keys(state.overrides(), attached -> attached).forEach(name -> add(purposes, name, Purpose.OPERATOR));
         return purposes;
     }
 
@@ -76,37 +63,30 @@ public final class Hooks {
      *
      * <p>A target on this host is a special case. Its replies normally go to the client's address, so Weir sees them as
      * they leave the host. With source NAT, the replies can go to a local address instead. They then pass only through
-     * the loopback interface, so Weir must attach to it. This happens for two kinds of flow:
-     *
-     * <ul>
-     * <li>flows that are translated between IPv4 and IPv6
-     * <li>source NAT flows that this node has taken over from a peer
-     * </ul>
+     * the loopback interface, so Weir must attach to it. This happens for flows that are translated between IPv4 and
+     * IPv6, and for source NAT flows that this node has taken over from a peer.
      *
      * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
      * interface. Translated connections that are still open to a target on this host then hang.
      */
-    private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
-        Set<String> names = new HashSet<>(replies.targets().keySet());
-        boolean sharesFlows = desired.settings().control().cluster().sharesFlows();
-        if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
+    private static List<String> replyInterfaces(State state, ReplyPaths replies) {
+        Set<String> names = new HashSet<>(replies.interfaces());
+        boolean sharesFlows = state.settings().control().cluster().sharesFlows();
+        if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
         // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
         // and IPv6. Flows taken over from a peer do not matter here, because peers cannot reach such a target.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
-                && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
+                && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }
-        return names;
+        return List.copyOf(names);
     }
 
-    /**
-     * Whether this interface was chosen automatically, and only to receive the targets' replies. The automatic choice
-     * is based on the routing table.
-     */
-    public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
-        return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
+    /** Whether this interface was chosen from the routing table, and only to receive the targets' replies. */
+    public static boolean isOnlyForReplies(State state, ReplyPaths replies, String name) {
+        return state.settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
     }
 
@@ -122,15 +102,7 @@ public final class Hooks {
                         .anyMatch(link -> link.index() == hook.interfaceIndex()));
     }
 
-    private static boolean arePathsKnown(State state) {
-        return state.paths().isPresent()
-                || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
-    }
-
-    /**
-     * Keeps the attachments of the previous Weir process. This is needed at startup, while Weir does not yet know on
-     * which interfaces the targets' replies arrive.
-     */
+    /** Keeps the previous process's attachments at startup, until the interfaces of the targets' replies are known. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {
@@ -141,12 +113,12 @@ public final class Hooks {
 
     /** Whether an attached interface still exists with the same name and index. */
     static boolean exists(State state, String name, Hook hook) {
-        return link(state, name)
+        return state.link(name)
                 .filter(link -> link.index() == hook.interfaceIndex())
                 .isPresent();
     }
 
-    static Optional<Event.Link> link(State state, String name) {
-        return state.links().map(links -> links.get(name));
+    public static boolean isDetachedByOperator(State state, String name) {
+        return !state.overrides().getOrDefault(name, true);
     }
 }

@@ -9,7 +9,6 @@ import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,28 +173,21 @@ public record Ids(
     }
 
     private static Targets recoveredTargets(Image image, long now) {
-        Map<Endpoint, TargetId> targets = new HashMap<>();
-        new TreeMap<>(image.targets())
-                .forEach((index, endpoint) -> targets.putIfAbsent(
-                        endpoint,
-                        new TargetId(index, image.ports().getOrDefault(endpoint.port(), 0) & PortBits.TARGET, now)));
-        Map<Integer, Endpoint> endpoints = new HashMap<>();
+        var targets = SharedMap.<Endpoint, TargetId>empty().edit();
+        var endpoints = SharedMap.<Integer, Endpoint>empty().edit();
         Map<Integer, PortUse> ports = new HashMap<>();
         BitSet taken = new BitSet();
-        targets.forEach((endpoint, target) -> {
-            endpoints.put(target.index(), endpoint);
-            taken.set(target.index());
-            ports.merge(
-                    endpoint.port(),
-                    PortUse.NONE.plus(target.portBits(), 1),
-                    (all, one) -> all.plus(target.portBits(), 1));
+        new TreeMap<>(image.targets()).forEach((index, endpoint) -> {
+            if (targets.get(endpoint) == null) {
+                int port = endpoint.port();
+                int bits = image.ports().getOrDefault(port, 0) & PortBits.TARGET;
+                targets.put(endpoint, new TargetId(index, bits, now));
+                endpoints.put(index, endpoint);
+                taken.set(index);
+                ports.put(port, ports.getOrDefault(port, PortUse.NONE).plus(bits, 1));
+            }
         });
-        return new Targets(
-                SharedMap.copyOf(targets),
-                SharedMap.copyOf(endpoints),
-                SharedMap.copyOf(ports),
-                new UseCounts(),
-                taken);
+        return new Targets(targets.done(), endpoints.done(), SharedMap.copyOf(ports), new UseCounts(), taken);
     }
 
     private static Tables recoveredTables(Image image) {
@@ -209,9 +201,7 @@ public record Ids(
 
     private static Groups recoveredGroups(Image image) {
         Map<GroupKind, Integer> groups = new HashMap<>();
-        for (int group : image.usedGroups()) {
-            groups.merge(kind(image, group), group, Math::min);
-        }
+        image.usedGroups().forEach(group -> groups.merge(kind(image, group), group, Math::min));
         image.groups().keySet().forEach(key -> groups.merge(kind(image, key.group()), key.group(), Math::min));
         BitSet taken = new BitSet();
         groups.values().forEach(taken::set);
@@ -222,9 +212,5 @@ public record Ids(
         return new GroupKind(
                 image.groups().getOrDefault(new Image.GroupKey(group, Family.V4), Slice.EMPTY),
                 image.groups().getOrDefault(new Image.GroupKey(group, Family.V6), Slice.EMPTY));
-    }
-
-    static <K, V> Map<K, V> frozen(Map<K, V> map) {
-        return Collections.unmodifiableMap(map);
     }
 }

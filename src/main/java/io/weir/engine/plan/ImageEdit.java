@@ -50,68 +50,54 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int SOURCES = 128;
 
     Map<Integer, Endpoint> endpoints(State state, Set<Integer> changed) {
-        SharedMap.Edit<Integer, Endpoint> edit =
-                SharedMap.copyOf(base.targets()).edit();
+        var edit = SharedMap.copyOf(base.targets()).edit();
         for (int index : changed) {
             Endpoint endpoint = ids.targets().endpoints().get(index);
-            if (endpoint != null && GroupPlan.isReachable(endpoint, state)) {
-                edit.put(index, endpoint);
-            } else {
-                edit.remove(index);
-            }
+            edit.put(index, endpoint != null && GroupPlan.isReachable(endpoint, state) ? endpoint : null);
         }
         return edit.done();
     }
 
     Map<Slice, Slots> slots(Set<Slice> touched) {
-        SharedMap.Edit<Slice, Slots> edit = SharedMap.copyOf(base.slots()).edit();
+        var edit = SharedMap.copyOf(base.slots()).edit();
         for (Slice slice : touched) {
             Ids.TableUse use = ids.tables().uses().get(slice);
-            if (use == null) {
-                edit.remove(slice);
-            } else {
-                edit.put(slice, use.slots());
-            }
+            edit.put(slice, use == null ? null : use.slots());
         }
         return edit.done();
     }
 
     Map<GroupKey, Slice> slices(Set<GroupKey> goneSlices) {
-        SharedMap.Edit<GroupKey, Slice> edit = SharedMap.copyOf(base.groups()).edit();
+        var edit = SharedMap.copyOf(base.groups()).edit();
         goneSlices.forEach(edit::remove);
         Set<GroupKind> kinds = new LinkedHashSet<>();
-        parts.proxies().added().forEach(part -> kinds.add(part.defaultGroup().kind()));
-        parts.routes().added().stream()
-                .filter(route -> !route.keys().isEmpty())
-                .forEach(route -> kinds.add(route.group().kind()));
+        parts.added().forEachGroupUse(kinds::add);
         groups.slices(kinds).forEach(edit::put);
         return edit.done();
     }
 
     Map<ServiceKey, Service> services(Settings settings) {
-        SharedMap.Edit<ServiceKey, Service> edit =
-                SharedMap.copyOf(base.services()).edit();
+        var edit = SharedMap.copyOf(base.services()).edit();
         // Remove only the listeners that are gone, so that unchanged entries stay shared with the previous image.
         Set<ServiceKey> gone = new HashSet<>();
-        parts.proxies().removed().forEach(part -> gone.addAll(part.listeners()));
-        for (ProxyPart part : parts.proxies().added()) {
+        parts.removed().proxies().forEach(part -> gone.addAll(part.listeners()));
+        for (ProxyPart part : parts.added().proxies()) {
             int group = groups.of(part.defaultGroup().kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
             for (ServiceKey key : part.listeners()) {
                 gone.remove(key);
-                edit.put(
-                        key,
-                        byProtocol.computeIfAbsent(
-                                key.protocol(),
-                                protocol -> new Service(
-                                        part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings))));
+                Service service = byProtocol.computeIfAbsent(
+                        key.protocol(),
+                        protocol ->
+                                new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings)));
+                edit.put(key, service);
             }
         }
         gone.forEach(edit::remove);
 
         Map<ServiceKey, Service> all = edit.done();
         requireRoom(all.size(), SERVICES, "listeners");
-        if (parts.proxies().added().stream()
+        if (parts.added().proxies().stream()
                 .anyMatch(part -> !part.proxy().sourceAddresses(settings).isEmpty())) {
             Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
             requireRoom((int) sources.distinct().count(), SOURCES, "source addresses");
@@ -120,14 +106,11 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     }
 
     Map<Match, Route> routes(List<ProxyPart> proxies) {
-        SharedMap.Edit<Match, Route> edit = SharedMap.copyOf(base.routes()).edit();
-        parts.routes().removed().forEach(part -> part.keys().forEach(edit::remove));
-        for (RoutePart part : parts.routes().added()) {
-            for (Match key : part.keys()) {
-                edit.put(
-                        key,
-                        new Route(groups.of(part.group().kind()), part.group().persistent()));
-            }
+        var edit = SharedMap.copyOf(base.routes()).edit();
+        parts.removed().routes().forEach(part -> part.keys().forEach(edit::remove));
+        for (RoutePart part : parts.added().routes()) {
+            GroupPart group = part.group();
+            part.keys().forEach(key -> edit.put(key, new Route(groups.of(group.kind()), group.persistent())));
         }
         Map<Match, Route> all = edit.done();
         int configured = 0;
@@ -149,7 +132,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     }
 
     Map<Integer, Integer> ports(BitSet changed) {
-        SharedMap.Edit<Integer, Integer> edit = SharedMap.copyOf(base.ports()).edit();
+        var edit = SharedMap.copyOf(base.ports()).edit();
         List<PortRange> ranges = changed.isEmpty()
                 ? List.of()
                 : ids.listenerPorts().keySet().stream()
@@ -161,11 +144,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             for (PortRange range : ranges) {
                 bits |= range.contains(port) ? listenerBits(range) : 0;
             }
-            if (bits == 0) {
-                edit.remove(port);
-            } else {
-                edit.put(port, bits);
-            }
+            edit.put(port, bits == 0 ? null : bits);
         }
         return edit.done();
     }

@@ -4,6 +4,8 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.model.Proxy;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,12 @@ public record ImagePlan(
 
     public Stream<ProxyStatus> statuses() {
         return parts.stream().map(ProxyPart::status);
+    }
+
+    public Map<Integer, String> proxyNames() {
+        Map<Integer, String> names = new HashMap<>();
+        parts.forEach(part -> names.put(part.number(), part.proxy().name()));
+        return Collections.unmodifiableMap(names);
     }
 
     boolean isRecovered() {

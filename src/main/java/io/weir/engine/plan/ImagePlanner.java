@@ -8,7 +8,6 @@ import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Parameters;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.plan.Ids.GroupKind;
-import io.weir.model.Desired;
 import io.weir.model.HashSeed;
 import io.weir.model.HashSeed.HashKey;
 import io.weir.model.Mode;
@@ -17,6 +16,7 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -40,7 +39,6 @@ public final class ImagePlanner {
     private static final int SEED = 0;
 
     private final State state;
-    private final Desired desired;
     private final ImagePlan previous;
     private final Installed installed;
     private final long now;
@@ -54,7 +52,6 @@ public final class ImagePlanner {
 
     private ImagePlanner(State state, ImagePlan previous, Installed installed, long now) {
         this.state = state;
-        this.desired = state.desired().orElseThrow();
         this.previous = previous;
         this.installed = installed;
         this.now = now;
@@ -66,18 +63,13 @@ public final class ImagePlanner {
         this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), now, targets::index);
         Set<Integer> groupsInMaps = inMaps.usedGroups();
         inMaps.groups().keySet().forEach(key -> groupsInMaps.add(key.group()));
-        this.groups = new GroupNumbers(
-                ids.groups(),
-                groupsInMaps,
-                previous.isRecovered() ? ids.groups().numbers().keySet() : Set.of(),
-                tables,
-                now);
+        Set<GroupKind> unclaimed =
+                previous.isRecovered() ? ids.groups().numbers().keySet() : Set.of();
+        this.groups = new GroupNumbers(ids.groups(), groupsInMaps, unclaimed, tables, now);
         this.proxyParts = new ProxyParts(state, difference, targets, tables);
     }
 
     /**
-     * Computes the desired contents of the BPF maps from the engine's state.
-     *
      * @param state a state in which the configuration and the interfaces are known
      * @param now the time in milliseconds
      * @throws RefusedException with {@code NO_ROOM} if the configuration does not fit into the maps
@@ -90,90 +82,65 @@ public final class ImagePlanner {
         Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(difference);
         Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
         claim(unaffected, proxies);
-        release();
+        proxyParts.removedGroups().forEach(group -> group.status().forEach(target -> targets.release(target.index())));
+        proxyParts.removed().forEachGroupUse(groups::release);
         installed.replicaTargets().forEach(targets::retain);
         switchGroups();
         Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
         groups.settle();
-        Set<Integer> goneTargets =
-                targets.settle(installed.idleTargets(), ReuseDelay.targetMs(desired.settings()), now);
-        ListenerPorts listenerPorts = new ListenerPorts(desired, previous.ids(), installed, now);
-        listenerPorts.settle(proxyParts.proxies().added(), proxyParts.claimed(), goneTargets);
+        Set<Integer> goneTargets = targets.settle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
+        ListenerPorts listenerPorts = new ListenerPorts(state, previous.ids(), installed, now);
+        listenerPorts.settle(proxyParts.added().proxies(), proxyParts.claimed(), goneTargets);
         Ids ids = new Ids(
                 targets.done(),
                 tables.settled(),
                 groups.done(),
-                Ids.frozen(proxies),
+                Collections.unmodifiableMap(proxies),
                 proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1,
                 listenerPorts.done());
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /**
-     * Allocates ids and Maglev tables for new and changed proxies. Call this before {@link #release}. Otherwise an id
-     * that both an old and a new proxy use would be freed while it is still needed.
-     */
+    /** Allocates ids and tables for new and changed proxies. This comes first, so that no shared id is freed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));
-        for (Proxy proxy : desired.proxies()) {
+        for (Proxy proxy : state.proxies()) {
             ProxyPart before = left.remove(proxy.name());
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
-                int number = proxies.getOrDefault(proxy.name(), 0);
-
-                part = before == null ? proxyParts.added(proxy, number) : proxyParts.changed(proxy, number, before);
+                part = proxyParts.plan(proxy, proxies.getOrDefault(proxy.name(), 0), Optional.ofNullable(before));
             }
             parts.add(part);
         }
-        left.values().forEach(proxyParts::removed);
-        forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
-    }
-
-    private void release() {
-        proxyParts.groups().removed().forEach(group -> targets.release(group.targets()));
-        forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
-    }
-
-    /**
-     * Calls the visitor once for each use of a target group. A proxy uses its default group once. A route uses its
-     * group once for each key that the route has in the BPF map.
-     */
-    private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
-        proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
-        routes.forEach(
-                route -> route.keys().forEach(_ -> visitor.accept(route.group().kind())));
+        left.values().forEach(proxyParts::remove);
+        proxyParts.added().forEachGroupUse(groups::claim);
     }
 
     /** Records which new target group replaces which old one, so that the new group can inherit the old id. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
-        for (ProxyPart part : isPreviousInstalled ? proxyParts.proxies().added() : parts) {
+        for (ProxyPart part : isPreviousInstalled ? proxyParts.added().proxies() : parts) {
             part.listeners()
                     .forEach(key -> listeners.put(key, part.defaultGroup().kind()));
         }
-        Stream<RoutePart> heading = isPreviousInstalled
-                ? proxyParts.routes().added().stream()
+        Stream<RoutePart> candidates = isPreviousInstalled
+                ? proxyParts.added().routes().stream()
                 : parts.stream().flatMap(ProxyPart::allRoutes);
-        heading.forEach(route ->
+        candidates.forEach(route ->
                 route.keys().forEach(key -> routes.put(key, route.group().kind())));
-        for (ProxyPart part : proxyParts.proxies().removed()) {
+        for (ProxyPart part : proxyParts.removed().proxies()) {
             int number = groups.of(part.defaultGroup().kind());
-            part.listeners().forEach(key -> groups.switches(number, Optional.ofNullable(listeners.get(key))));
+            part.listeners().forEach(key -> groups.switches(number, listeners.get(key)));
         }
-        for (RoutePart route : proxyParts.routes().removed()) {
-            route.keys()
-                    .forEach(key ->
-                            groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
+        for (RoutePart route : proxyParts.removed().routes()) {
+            route.keys().forEach(key -> groups.switches(groups.of(route.group().kind()), routes.get(key)));
         }
         if (!isPreviousInstalled) { // look for old groups in both the previous plan and the kernel's maps
             for (Image image : List.of(previous.image(), installed.image())) {
-                image.services()
-                        .forEach((key, service) ->
-                                groups.switches(service.group(), Optional.ofNullable(listeners.get(key))));
-                image.routes()
-                        .forEach((key, route) -> groups.switches(route.group(), Optional.ofNullable(routes.get(key))));
+                image.services().forEach((key, service) -> groups.switches(service.group(), listeners.get(key)));
+                image.routes().forEach((key, route) -> groups.switches(route.group(), routes.get(key)));
             }
         }
     }
@@ -204,16 +171,16 @@ public final class ImagePlanner {
                 edit.endpoints(state, changedTargets),
                 edit.slots(tables.touched()),
                 edit.slices(goneSlices),
-                edit.services(desired.settings()),
+                edit.services(state.settings()),
                 edit.routes(parts),
                 edit.ports(allPorts),
-                Ids.frozen(hooks),
+                Collections.unmodifiableMap(hooks),
                 parameters);
         return new ImagePlan(image, ids, state, List.copyOf(parts), replies, retirements);
     }
 
     private Parameters parameters(long ranges, Retirements retirements) {
-        Settings settings = desired.settings();
+        Settings settings = state.settings();
         Map<Integer, Integer> limits = new HashMap<>();
         parts.forEach(part -> part.limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
         return new Parameters(
@@ -224,8 +191,8 @@ public final class ImagePlanner {
                 settings.control().rateLimits(),
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
-                !desired.proxies().isEmpty()
-                        && desired.proxies().stream().allMatch(proxy -> proxy.option(ProxyOption.MODE) == Mode.DSR),
+                !state.proxies().isEmpty()
+                        && state.proxies().stream().allMatch(proxy -> proxy.option(ProxyOption.MODE) == Mode.DSR),
                 settings.guards().protectTargets()
                         ? Retirements.listening(state, Map.of()).keySet()
                         : Set.of(),

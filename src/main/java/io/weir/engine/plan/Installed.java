@@ -21,9 +21,4 @@ public record Installed(
         Set<Integer> idleTargets,
         Set<Endpoint> replicaTargets,
         Supplier<Map<Integer, Duration>> oldestFlows,
-        boolean checksRetiring) {
-
-    static Installed unused(Image image) {
-        return new Installed(image, Set.of(), Set.of(), Map::of, false);
-    }
-}
+        boolean checksRetiring) {}

@@ -1,10 +1,11 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.ListenerPort;
-import io.weir.model.Desired;
 import io.weir.model.PortRange;
+import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -14,9 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports. When a listener is
- * removed, its existing flows must keep working. So its ports stay marked until the listener's targets have no flows
- * left.
+ * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports, so a removed listener's
+ * ports stay marked until its targets have no flows left.
  */
 final class ListenerPorts {
 
@@ -32,21 +32,18 @@ final class ListenerPorts {
     private final long reuseDelayMs;
     private final long now;
 
-    ListenerPorts(Desired desired, Ids previous, Installed installed, long now) {
+    ListenerPorts(State state, Ids previous, Installed installed, long now) {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
         this.previousTargets = previous.targets();
         this.installed = installed;
-        this.reuseDelayMs = ReuseDelay.targetMs(desired.settings());
+        this.reuseDelayMs = ReuseDelay.targetMs(state.settings());
         this.now = now;
-        for (Proxy proxy : desired.proxies()) {
-            inUse.addAll(proxy.listen().ports());
-        }
+        state.proxies().forEach(proxy -> inUse.addAll(proxy.listen().ports()));
     }
 
     /**
-     * Updates the bitmap of ports on which the data path handles client packets. Adds the ports of new listeners.
-     * Removes the port of a former listener once its targets have no flows left.
+     * Marks the ports of new listeners, and unmarks the ports of former listeners that have no flows left.
      *
      * @param claimed maps each port range of the {@code added} proxies to the indices of the targets that serve it
      * @param gone the target indices that were just freed, and that must no longer be associated with any port
@@ -79,11 +76,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus all targets that are not in the configuration. A removed listener's port stays
-     * marked in the bitmap while any of these targets has flows.
-     *
-     * <p>Targets outside the configuration are included because flows taken over from a peer can use them. This class
-     * does not know the ports of those flows, so any of them might use the removed listener's port.
+     * Returns {@code targets} plus all targets that are not in the configuration. Flows taken over from a peer can use
+     * those targets. The ports of these flows are unknown here, so any of them might be the removed listener's.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -94,16 +88,14 @@ final class ListenerPorts {
     }
 
     private void forget(Set<Integer> gone) {
-        Map<PortRange, ListenerPort> shrunk = new HashMap<>();
         before.keySet().forEach(port -> {
             ListenerPort known = ports.get(port);
             if (known != null && known.targets().stream().anyMatch(gone::contains)) {
                 Set<Integer> targets = new HashSet<>(known.targets());
                 targets.removeAll(gone);
-                shrunk.put(port, new ListenerPort(known.bits(), targets, known.idleSince()));
+                put(port, new ListenerPort(known.bits(), targets, known.idleSince()));
             }
         });
-        shrunk.forEach(this::put);
     }
 
     private static ListenerPort with(ListenerPort known, int bits, Set<Integer> more) {
@@ -123,10 +115,8 @@ final class ListenerPorts {
     }
 
     private static int bits(Proxy proxy) {
-        return PortBits.listener(proxy.listen().protocols())
-                | (proxy.hasTargetsWithoutPort()
-                        ? PortBits.target(proxy.listen().protocols())
-                        : 0);
+        Set<Protocol> protocols = proxy.listen().protocols();
+        return PortBits.listener(protocols) | (proxy.hasTargetsWithoutPort() ? PortBits.target(protocols) : 0);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
 import io.weir.model.ControlPlane;
@@ -37,7 +38,7 @@ public record ObservedChanges(
     public static ObservedChanges between(State before, State after) {
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
-                hosts(before, after),
+                hosts(before.observed(), after.observed()),
                 reweighted(before, after),
                 !balancing(before).equals(balancing(after)),
                 !sources(before).equals(sources(after)));
@@ -74,12 +75,12 @@ public record ObservedChanges(
         return keys;
     }
 
-    private static Set<String> hosts(State before, State after) {
+    private static Set<String> hosts(Observed before, Observed after) {
         Set<String> hosts = new HashSet<>(changed(before.names(), after.names()));
         hosts.removeIf(host -> before.names()
                 .getOrDefault(host, List.of())
                 .equals(after.names().getOrDefault(host, List.of())));
-        hosts.addAll(changed(before.observed().sources(), after.observed().sources()));
+        hosts.addAll(changed(before.sources(), after.sources()));
         return hosts;
     }
 

@@ -1,8 +1,10 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.ServiceKey;
+import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
@@ -30,11 +32,10 @@ final class ProxyNumbers {
     /** Assigns an id to each proxy. The {@code unaffected} proxies have not changed, and keep their ids. */
     static Map<String, Integer> assign(
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
-        List<Proxy> proxies = state.desired().orElseThrow().proxies();
         Map<String, Integer> numbers = new HashMap<>();
         Set<Integer> claimed = new HashSet<>();
         List<Proxy> fresh = new ArrayList<>();
-        for (Proxy proxy : proxies) {
+        for (Proxy proxy : state.proxies()) {
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
                 fresh.add(proxy);
@@ -79,19 +80,17 @@ final class ProxyNumbers {
      */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();
-        for (Protocol protocol : new TreeSet<>(proxy.listen().protocols())) {
-            for (PortRange ports : proxy.listen().ports()) {
-                if (proxy.listen().address().isPresent()) {
-                    proxy.listen()
-                            .addresses()
-                            .forEach(vip -> keys.addAll(ServiceKey.of(Optional.of(vip), 0, ports, protocol)));
+        Listen listen = proxy.listen();
+        for (Protocol protocol : new TreeSet<>(listen.protocols())) {
+            for (PortRange ports : listen.ports()) {
+                if (listen.address().isPresent()) {
+                    listen.addresses().forEach(vip -> keys.addAll(ServiceKey.of(Optional.of(vip), 0, ports, protocol)));
                     continue;
                 }
                 for (String name : state.observed().interfaces(proxy)) {
-                    state.links()
-                            .map(links -> links.get(name))
-                            .ifPresent(link ->
-                                    keys.addAll(ServiceKey.of(Optional.empty(), link.index(), ports, protocol)));
+                    if (state.link(name).orElse(null) instanceof Event.Link link) {
+                        keys.addAll(ServiceKey.of(Optional.empty(), link.index(), ports, protocol));
+                    }
                 }
             }
         }

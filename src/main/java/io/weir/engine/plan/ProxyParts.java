@@ -1,9 +1,12 @@
 package io.weir.engine.plan;
 
+import io.weir.engine.BackupMarks;
 import io.weir.engine.GroupName;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
+import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
 import io.weir.engine.image.Image.RouteKey;
@@ -15,20 +18,21 @@ import io.weir.model.Alignment;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.MappedList;
 import io.weir.model.PortRange;
 import io.weir.model.Proxy;
-import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
+import io.weir.policy.Weights;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Computes the map entries of each proxy, and records which proxies, groups and routes were added or removed. For a
@@ -42,14 +46,18 @@ final class ProxyParts {
     private final ObservedChanges difference;
     private final TargetNumbers targets;
     private final TableNumbers tables;
-    private final Changes<ProxyPart> proxies = new Changes<>();
-    private final Changes<GroupPart> groups = new Changes<>();
-    private final Changes<RoutePart> routes = new Changes<>();
+    private final Changes added = new Changes(new ArrayList<>(), new ArrayList<>());
+    private final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
+    private final List<GroupPart> removedGroups = new ArrayList<>();
     private final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
-    record Changes<T>(List<T> added, List<T> removed) {
-        Changes() {
-            this(new ArrayList<>(), new ArrayList<>());
+    record Changes(List<ProxyPart> proxies, List<RoutePart> routes) {
+
+        /** Visits each proxy's default group once, and each route's group once for each of the route's map keys. */
+        void forEachGroupUse(Consumer<GroupKind> visitor) {
+            proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
+            routes.forEach(route ->
+                    route.keys().forEach(_ -> visitor.accept(route.group().kind())));
         }
     }
 
@@ -60,49 +68,42 @@ final class ProxyParts {
         this.tables = tables;
     }
 
-    Changes<ProxyPart> proxies() {
-        return proxies;
+    Changes added() {
+        return added;
     }
 
-    Changes<GroupPart> groups() {
-        return groups;
+    Changes removed() {
+        return removed;
     }
 
-    Changes<RoutePart> routes() {
-        return routes;
+    List<GroupPart> removedGroups() {
+        return removedGroups;
     }
 
-    /**
-     * Maps each port range of a listener to the indices of that listener's targets. The result covers only the target
-     * groups that are new or changed, because the other groups are not recomputed.
-     */
+    /** Maps each port range of a listener to the indices of the targets in its new or changed groups. */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
 
-    void removed(ProxyPart part) {
-        proxies.removed().add(part);
-        groups.removed().add(part.defaultGroup());
-        part.allRoutes().forEach(this::removed);
+    void remove(ProxyPart part) {
+        removed.proxies().add(part);
+        removedGroups.add(part.defaultGroup());
+        part.allRoutes().forEach(this::remove);
     }
 
-    private void removed(RoutePart route) {
-        groups.removed().add(route.group());
-        routes.removed().add(route);
+    private void remove(RoutePart route) {
+        removedGroups.add(route.group());
+        removed.routes().add(route);
     }
 
-    ProxyPart added(Proxy proxy, int number) {
-        return new ProxyPlanner(proxy, number, Optional.empty()).part();
-    }
-
-    /** Recomputes a proxy's map entries, after its configuration, interfaces, addresses or weights have changed. */
-    ProxyPart changed(Proxy proxy, int number, ProxyPart before) {
-        if (!before.proxy().listen().equals(proxy.listen())) {
-            removed(before);
-            return added(proxy, number);
+    /** Computes the map entries of a proxy that is new, or whose configuration, addresses or weights have changed. */
+    ProxyPart plan(Proxy proxy, int number, Optional<ProxyPart> before) {
+        if (before.isPresent() && !before.get().proxy().listen().equals(proxy.listen())) {
+            remove(before.get());
+            return new ProxyPlanner(proxy, number, Optional.empty()).part();
         }
-        proxies.removed().add(before);
-        return new ProxyPlanner(proxy, number, Optional.of(before)).part();
+        before.ifPresent(removed.proxies()::add);
+        return new ProxyPlanner(proxy, number, before).part();
     }
 
     private final class ProxyPlanner {
@@ -111,7 +112,7 @@ final class ProxyParts {
         private final Optional<ProxyPart> before;
         private final List<ServiceKey> listeners;
         private final int portBits;
-        private final WeightInputs weighing;
+        private final WeightInputs inputs;
 
         /** Whether a setting that affects weights has changed, so that even unchanged groups must be recomputed. */
         private final boolean hasNewWeightInputs;
@@ -127,39 +128,35 @@ final class ProxyParts {
             this.proxy = proxy;
             this.number = number;
             this.before = before;
-            Settings settings = state.desired().orElseThrow().settings();
-            this.weighing = WeightInputs.of(proxy, settings);
-            this.hasNewWeightInputs = before.filter(
-                            last -> !WeightInputs.of(last.proxy(), settings).equals(weighing))
-                    .isPresent();
+            this.inputs = WeightInputs.of(proxy, state.settings());
+            this.hasNewWeightInputs = before.isPresent()
+                    && !inputs.equals(WeightInputs.of(before.get().proxy(), state.settings()));
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
             this.portBits = PortBits.target(proxy.listen().protocols());
         }
 
         ProxyPart part() {
-            GroupPart defaultGroup = group(
-                    proxy.defaultGroup(),
-                    new GroupName(proxy.name(), Optional.empty()),
-                    proxy.sessionPersistence(),
-                    before.map(ProxyPart::defaultGroup),
-                    true,
-                    true);
+            GroupName name = new GroupName(proxy.name(), Optional.empty());
+            Optional<GroupPart> last = before.map(ProxyPart::defaultGroup);
+            GroupPart defaultGroup = group(proxy.defaultGroup(), name, proxy.sessionPersistence(), last, true, true);
             boolean hasHosts = hasSameRoutes()
                     ? before.orElseThrow().hasHosts()
                     : proxy.sourceRoutes().stream().anyMatch(route -> route.source() instanceof Source.Host);
-            List<RoutePart.OfSource> made = routes(hasHosts);
-            List<RoutePart.OfName> named = sniRoutes();
-            ProxyPart part = new ProxyPart(
-                    proxy,
-                    number,
-                    listeners,
-                    defaultGroup,
-                    made,
-                    named,
-                    hasHosts,
-                    limits(defaultGroup, made, named),
-                    SnapshotBuilder.proxy(proxy, number, defaultGroup, made, named, before));
-            proxies.added().add(part);
+            List<RoutePart.OfSource> routes = routes(hasHosts);
+            List<RoutePart.OfName> sniRoutes = sniRoutes();
+            Map<Integer, Integer> limits = new HashMap<>();
+            defaultGroup.addLimits(limits);
+            routes.forEach(route -> route.group().addLimits(limits));
+            sniRoutes.forEach(route -> route.group().addLimits(limits));
+            // Use views, as there can be thousands of routes. Reusing an unchanged list speeds up snapshot comparisons.
+            List<RouteStatus> routeStatus = before.isPresent() && before.get().routes() == routes
+                    ? before.get().status().routes()
+                    : MappedList.of(routes, RoutePart.OfSource::status);
+            List<SniRouteStatus> sniStatus = MappedList.of(sniRoutes, RoutePart.OfName::status);
+            ProxyStatus status = new ProxyStatus(proxy, number, defaultGroup.status(), routeStatus, sniStatus);
+            ProxyPart part =
+                    new ProxyPart(proxy, number, listeners, defaultGroup, routes, sniRoutes, hasHosts, limits, status);
+            added.proxies().add(part);
             return part;
         }
 
@@ -169,7 +166,7 @@ final class ProxyParts {
 
         /** Returns the previous list itself if no route has changed, so that later comparisons can skip it. */
         private List<RoutePart.OfSource> routes(boolean hasHosts) {
-            List<RoutePart.OfSource> all = before.map(ProxyPart::routes).orElse(List.of());
+            List<RoutePart.OfSource> previous = before.map(ProxyPart::routes).orElse(List.of());
             boolean sameKeys = !hasHosts
                     && before.filter(last -> last.number() == number
                                     && last.listeners().isEmpty() == listeners.isEmpty()
@@ -177,37 +174,36 @@ final class ProxyParts {
                             .isPresent();
             boolean mayReuse = sameKeys && !hasNewWeightInputs;
             if (mayReuse && hasSameRoutes() && !difference.touches(proxy.name(), proxy.sourceRoutes())) {
-                return all;
+                return previous;
             }
             int[] positions = Alignment.of(
                     before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
-            List<RoutePart.OfSource> made = new ArrayList<>(positions.length);
+            List<RoutePart.OfSource> parts = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
                 if (positions[i] < 0) {
-                    made.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
+                    parts.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
                 } else {
-                    RoutePart.OfSource last = all.get(positions[i]);
+                    RoutePart.OfSource last = previous.get(positions[i]);
                     Group group = last.route().group();
                     boolean isUnchanged = mayReuse && !difference.touches(proxy.name(), group);
-                    made.add(isUnchanged ? last : route(last.route(), Optional.of(last), sameKeys));
+                    parts.add(isUnchanged ? last : route(last.route(), Optional.of(last), sameKeys));
                 }
             }
-            Alignment.missing(all, positions).forEach(ProxyParts.this::removed);
-            return List.copyOf(made);
+            Alignment.missing(previous, positions).forEach(ProxyParts.this::remove);
+            return List.copyOf(parts);
         }
 
         private List<RoutePart.OfName> sniRoutes() {
-            List<RoutePart.OfName> all = before.map(ProxyPart::sniRoutes).orElse(List.of());
+            List<RoutePart.OfName> previous = before.map(ProxyPart::sniRoutes).orElse(List.of());
             int[] positions =
                     Alignment.of(before.map(last -> last.proxy().sniRoutes()).orElse(List.of()), proxy.sniRoutes());
-            List<RoutePart.OfName> made = new ArrayList<>(positions.length);
+            List<RoutePart.OfName> parts = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
-                made.add(sniRoute(
-                        proxy.sniRoutes().get(i),
-                        positions[i] < 0 ? Optional.empty() : Optional.of(all.get(positions[i]))));
+                RoutePart.OfName last = positions[i] < 0 ? null : previous.get(positions[i]);
+                parts.add(sniRoute(proxy.sniRoutes().get(i), Optional.ofNullable(last)));
             }
-            Alignment.missing(all, positions).forEach(ProxyParts.this::removed);
-            return List.copyOf(made);
+            Alignment.missing(previous, positions).forEach(ProxyParts.this::remove);
+            return List.copyOf(parts);
         }
 
         private RoutePart.OfName sniRoute(SniRoute route, Optional<RoutePart.OfName> last) {
@@ -220,19 +216,13 @@ final class ProxyParts {
             if (last.isPresent() && last.get().group() == group) {
                 return last.get();
             }
-            last.ifPresent(routes.removed()::add);
+            last.ifPresent(removed.routes()::add);
             RoutePart.OfName part = new RoutePart.OfName(group, own, new SniRouteStatus(route, group.status()));
-            routes.added().add(part);
+            added.routes().add(part);
             return part;
         }
 
-        /**
-         * Computes the BPF map entries of a route that selects targets by client address.
-         *
-         * @param last the previous result for this route, if any
-         * @param sameKeys whether the route's client prefixes are unchanged, so that the keys in {@code last} can be
-         *     reused
-         */
+        /** @param sameKeys whether the client prefixes are unchanged, so that the keys in {@code last} can be reused */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -244,10 +234,10 @@ final class ProxyParts {
             if (sameKeys && last.isPresent() && last.get().group() == group) {
                 return last.get();
             }
-            last.ifPresent(routes.removed()::add);
+            last.ifPresent(removed.routes()::add);
             RoutePart.OfSource part =
                     new RoutePart.OfSource(route, group, own, new RouteStatus(route, prefixes, group.status()));
-            routes.added().add(part);
+            added.routes().add(part);
             return part;
         }
 
@@ -279,7 +269,7 @@ final class ProxyParts {
                 Optional<GroupPart> last,
                 boolean same,
                 boolean served) {
-            boolean persistent = weighing.isByClient(isPersistent);
+            boolean persistent = inputs.isByClient(isPersistent);
             if (same
                     && !hasNewWeightInputs
                     && last.isPresent()
@@ -288,22 +278,16 @@ final class ProxyParts {
                     && !difference.touches(proxy.name(), group)) {
                 return last.get();
             }
-            last.ifPresent(groups.removed()::add);
-            Map<Group, GroupPlan> known = persistent ? persistentPlans : plans;
-            GroupPlan plan = known.get(group);
-            if (plan == null) {
-                plan = GroupPlan.of(group, proxy, weighing, weighing.order(persistent), state);
-                known.put(group, plan);
-            }
+            last.ifPresent(removedGroups::add);
+            Map<Group, GroupPlan> cache = persistent ? persistentPlans : plans;
+            GroupPlan plan = cache.computeIfAbsent(
+                    group, _ -> GroupPlan.of(group, proxy, inputs, inputs.order(persistent), state));
             try {
-                int[] indices = claim(plan);
+                List<TargetStatus> status = claim(plan);
                 GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
-                GroupPart part = new GroupPart(
-                        group, persistent, withoutZeros(indices), kind, SnapshotBuilder.targets(plan, indices));
-                groups.added().add(part);
-                return part;
+                return new GroupPart(group, persistent, kind, status);
             } catch (RefusedException noRoom) {
-                throw new RefusedException(noRoom.reason(), place(name) + ": " + noRoom.getMessage());
+                throw new RefusedException(noRoom.reason(), describe(name) + ": " + noRoom.getMessage());
             }
         }
 
@@ -312,56 +296,32 @@ final class ProxyParts {
         }
 
         /**
-         * Returns the index of each of a group's targets, and allocates the missing ones. An unresolved target gets 0,
-         * and so does a new link-local target whose interface does not exist.
+         * Gives each of a group's targets an index, and returns their status. An unresolved target gets index 0, and so
+         * does a new link-local target whose interface does not exist.
          */
-        private int[] claim(GroupPlan plan) {
-            int[] indices = new int[plan.targets().size()];
-            for (int i = 0; i < indices.length; i++) {
-                Endpoint endpoint = plan.targets().get(i).endpoint().orElse(null);
+        private List<TargetStatus> claim(GroupPlan plan) {
+            List<TargetStatus> status = new ArrayList<>(plan.targets().size());
+            List<Integer> indices = new ArrayList<>(plan.targets().size());
+            for (GroupPlan.PlannedTarget target : plan.targets()) {
+                Endpoint endpoint = target.endpoint().orElse(null);
+                int index = 0;
                 if (endpoint != null && (GroupPlan.isReachable(endpoint, state) || targets.isKnown(endpoint))) {
-                    indices[i] = targets.claim(endpoint, portBits);
+                    index = targets.claim(endpoint, portBits);
+                    indices.add(index);
                 }
+                Weights.Effective share = target.effective();
+                status.add(new TargetStatus(target.target(), target.endpoint(), index, share.weight(), share.reason()));
             }
             for (PortRange ports : proxy.listen().ports()) {
-                Set<Integer> behind = claimed.computeIfAbsent(ports, absent -> new HashSet<>());
-                for (int index : indices) {
-                    if (index != 0) {
-                        behind.add(index);
-                    }
-                }
+                claimed.computeIfAbsent(ports, _ -> new HashSet<>()).addAll(indices);
             }
-            return indices;
+            return plan.backups().isEmpty()
+                    ? List.copyOf(status)
+                    : BackupMarks.attach(List.copyOf(status), plan.backups());
         }
     }
 
-    private static int[] withoutZeros(int[] indices) {
-        int[] kept = new int[indices.length];
-        int count = 0;
-        for (int index : indices) {
-            if (index != 0) {
-                kept[count++] = index;
-            }
-        }
-        return Arrays.copyOf(kept, count);
-    }
-
-    /** Returns the {@code :max-connections} limit of each of a proxy's targets, by target index. */
-    private static Map<Integer, Integer> limits(
-            GroupPart defaultGroup, List<RoutePart.OfSource> routes, List<RoutePart.OfName> named) {
-        Map<Integer, Integer> limits = new HashMap<>(defaultGroup.limits());
-        for (List<? extends RoutePart> some : List.of(routes, named)) {
-            for (RoutePart route : some) {
-                Map<Integer, Integer> own = route.group().limits();
-                if (!own.isEmpty()) {
-                    own.forEach((index, limit) -> limits.merge(index, limit, Math::min));
-                }
-            }
-        }
-        return limits;
-    }
-
-    private static String place(GroupName name) {
+    private static String describe(GroupName name) {
         return "proxy '" + name.proxy() + "'"
                 + name.serverName()
                         .or(() -> name.route().map(Source::text))

@@ -16,13 +16,8 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached if both of
- * these conditions hold:
- *
- * <ul>
- *   <li>The flow began before the interface lost its last listener.
- *   <li>The flow's proxy once listened on the interface, or has been deleted.
- * </ul>
+ * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached if the flow
+ * began before the interface lost its last listener, and its proxy once listened there or has been deleted.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -56,8 +51,7 @@ public record Retirements(
 
     /**
      * @param proxies the ids of all proxies, by name
-     * @param wanted the attachments that must exist: those for listeners, those for replies, and those that an operator
-     *     has requested
+     * @param wanted the attachments that listeners, replies or the operator need
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
@@ -77,9 +71,7 @@ public record Retirements(
                     former.add(proxy);
                 }
             }
-            boolean isDetachedByOperator =
-                    Boolean.FALSE.equals(state.overrides().get(name));
-            if (!isUnwanted || isDetachedByOperator) {
+            if (!isUnwanted || Hooks.isDetachedByOperator(state, name)) {
                 return;
             }
             long retired = since.getOrDefault(index, now);
@@ -104,14 +96,14 @@ public record Retirements(
     /** Returns the ids of the proxies that listen on each interface, by interface index. */
     static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
         Map<String, Set<Integer>> byName = new HashMap<>();
-        for (Proxy proxy : state.desired().orElseThrow().proxies()) {
+        for (Proxy proxy : state.proxies()) {
             for (String name : state.observed().interfaces(proxy)) {
                 byName.computeIfAbsent(name, _ -> new HashSet<>()).add(proxies.getOrDefault(proxy.name(), 0));
             }
         }
         Map<Integer, Set<Integer>> listening = new HashMap<>();
         byName.forEach((name, ids) ->
-                Hooks.link(state, name).ifPresent(link -> listening.merge(link.index(), ids, Retirements::union)));
+                state.link(name).ifPresent(link -> listening.merge(link.index(), ids, Retirements::union)));
         return listening;
     }
 
@@ -135,14 +127,14 @@ public record Retirements(
      * switch to {@code AUTO} or {@code TC}, because these modes work with every driver.
      */
     Map<String, Hook> hooks(State state, Image installed) {
-        XdpMode configured = state.desired().orElseThrow().settings().xdpMode();
+        XdpMode configured = state.settings().xdpMode();
         boolean canBeRefused = configured != XdpMode.AUTO && configured != XdpMode.TC;
         Map<String, Hook> hooks = new HashMap<>();
         installed.hooks().forEach((name, hook) -> {
             if (since.containsKey(hook.interfaceIndex())) {
+                XdpMode mode = canBeRefused ? hook.mode() : configured;
                 // The loopback interface does not support native XDP, so it uses TC mode.
-                XdpMode mode = name.equals(Hooks.LOOPBACK) ? XdpMode.TC : canBeRefused ? hook.mode() : configured;
-                hooks.put(name, new Hook(hook.interfaceIndex(), mode));
+                hooks.put(name, new Hook(hook.interfaceIndex(), name.equals(Hooks.LOOPBACK) ? XdpMode.TC : mode));
             }
         });
         return hooks;

@@ -2,8 +2,11 @@ package io.weir.engine.plan;
 
 import io.weir.model.Settings;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
@@ -27,6 +30,24 @@ public final class ReuseDelay {
 
     static boolean isOver(long since, long delayMs, long now) {
         return since != Ids.IN_USE && now - since >= delayMs;
+    }
+
+    /**
+     * Releases the freed group ids or tables whose delay is over, and returns the others with the start of their delay.
+     * The delay does not start while the BPF maps still contain the id or table.
+     */
+    static <K> Map<K, Long> expire(Map<K, Long> freed, Set<K> inMaps, long now, Consumer<K> release) {
+        Map<K, Long> waiting = new HashMap<>();
+        freed.forEach((key, since) -> {
+            if (inMaps.contains(key)) {
+                waiting.put(key, now);
+            } else if (isOver(since, IN_FLIGHT_MS, now)) {
+                release.accept(key);
+            } else {
+                waiting.put(key, since);
+            }
+        });
+        return waiting;
     }
 
     /**

@@ -49,8 +49,8 @@ final class SliceSpace {
 
     /** Whether a table of this size may be added. Part of the array is reserved for small tables. */
     boolean allows(int size) {
-        int after = used + size;
-        return after <= (size <= SMALLEST ? CAPACITY : size <= SMALL ? FOR_SMALL : FOR_ANY);
+        int limit = size <= SMALL ? FOR_SMALL : FOR_ANY;
+        return used + size <= (size <= SMALLEST ? CAPACITY : limit);
     }
 
     /** Returns the lowest offset at which this many consecutive entries are free. */

@@ -33,9 +33,8 @@ public final class SteeredTables {
      * weights differ between the lookup tables for IPv4 and IPv6 clients. The group must not use session persistence.
      */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
-        WeightInputs weighing =
-                WeightInputs.of(proxy, state.desired().orElseThrow().settings());
-        GroupPlan plan = GroupPlan.of(group, proxy, weighing, weighing.order(false), state);
+        WeightInputs inputs = WeightInputs.of(proxy, state.settings());
+        GroupPlan plan = GroupPlan.of(group, proxy, inputs, inputs.order(false), state);
         return Stream.of(plan.v4(), plan.v6())
                 .filter(demand -> !demand.isEmpty())
                 .map(SteeredTables::weights)

@@ -15,6 +15,7 @@ import io.weir.policy.Maglev;
 import io.weir.policy.RoundRobinTable;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +34,7 @@ final class TableNumbers {
 
     private final Map<Slots, Slice> orphans;
     private final Set<Integer> orphanSizes = new HashSet<>();
-    private final Map<Slice, Long> freed = new HashMap<>();
+    private final Map<Slice, Long> freed;
     private final Set<Slice> touched = new HashSet<>();
     private final SliceSpace space;
     private final SliceSpace search;
@@ -55,15 +56,7 @@ final class TableNumbers {
         orphans.values().forEach(slice -> orphanSizes.add(slice.size()));
         space = before.space().copy();
         Set<Slice> installed = new HashSet<>(inMaps);
-        before.freed().forEach((slice, since) -> {
-            if (installed.contains(slice)) {
-                freed.put(slice, now);
-            } else if (ReuseDelay.isOver(since, ReuseDelay.IN_FLIGHT_MS, now)) {
-                space.release(slice);
-            } else {
-                freed.put(slice, since);
-            }
-        });
+        freed = ReuseDelay.expire(before.freed(), installed, now, space::release);
         search = installed.isEmpty() ? space : space.copy();
         installed.forEach(search::take);
     }
@@ -74,8 +67,7 @@ final class TableNumbers {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
-            Slice known = tables.get(new TableKey(demand.members(), size, demand.order()));
-            if (known != null) {
+            if (tables.get(new TableKey(demand.members(), size, demand.order())) instanceof Slice known) {
                 return known;
             }
         }
@@ -104,8 +96,7 @@ final class TableNumbers {
                 return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
             }
         }
-        // There is no space for a new table. As a last resort, build the table in each allowed size, and check whether
-        // an identical table already exists and can be shared.
+        // There is no space for a new table. As a last resort, share an identical table of any allowed size.
         return demand.sizes().stream()
                 .flatMap(size -> identical(filled(demand, size)).stream())
                 .findFirst()
@@ -161,14 +152,10 @@ final class TableNumbers {
         return positions;
     }
 
-    void claim(GroupKind kind) {
-        use(kind.v4(), 1);
-        use(kind.v6(), 1);
-    }
-
-    void release(GroupKind kind) {
-        use(kind.v4(), -1);
-        use(kind.v6(), -1);
+    /** Adds {@code change} to the reference counts of a group's tables. */
+    void use(GroupKind kind, int change) {
+        use(kind.v4(), change);
+        use(kind.v6(), change);
     }
 
     private void use(Slice slice, int more) {
@@ -194,7 +181,8 @@ final class TableNumbers {
             bySlots.remove(slots);
             freed.put(slice, now);
         });
-        return new Ids.Tables(tables.done(), bySlots.done(), uses.done(), Map.of(), Ids.frozen(freed), space);
+        return new Ids.Tables(
+                tables.done(), bySlots.done(), uses.done(), Map.of(), Collections.unmodifiableMap(freed), space);
     }
 
     /** Returns the tables whose reference counts may have changed. */

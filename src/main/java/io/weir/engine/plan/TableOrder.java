@@ -7,9 +7,6 @@ public enum TableOrder {
     BY_ENDPOINT,
     /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
-    /**
-     * Weighted round robin. This order matches the weights exactly, which is why the least-connections algorithm uses
-     * it too.
-     */
+    /** Weighted round robin. It matches the weights exactly, so the least-connections algorithm uses it too. */
     ROUND_ROBIN
 }

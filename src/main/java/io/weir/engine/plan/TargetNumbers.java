@@ -38,14 +38,10 @@ final class TargetNumbers {
         inMaps.forEach(this.inMaps::set);
     }
 
-    /**
-     * Increments a target's reference count, and returns the target's index.
-     *
-     * @param portBits the protocols that the target serves, as {@link PortBits}
-     */
+    /** Increments the reference count of a target that serves these {@link PortBits}, and returns its index. */
     int claim(Endpoint endpoint, int portBits) {
         TargetId before = targets.get(endpoint);
-        int index = before == null ? free(endpoint) : before.index();
+        int index = before == null ? allocate(endpoint) : before.index();
         int bits = before == null ? portBits : portBits | before.portBits();
         uses.add(index, 1);
         if (before == null || before.portBits() != bits || before.idleSince() != Ids.IN_USE) {
@@ -59,11 +55,10 @@ final class TargetNumbers {
         return index;
     }
 
-    void release(int[] indices) {
-        for (int index : indices) {
-            if (uses.add(index, -1) == 0) {
-                released.add(index);
-            }
+    /** Decrements a target's reference count. Index 0 stands for a target without an index, and is ignored. */
+    void release(int index) {
+        if (index != 0 && uses.add(index, -1) == 0) {
+            released.add(index);
         }
     }
 
@@ -75,11 +70,11 @@ final class TargetNumbers {
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || nextFree() < State.TARGET_CAPACITY - RESERVED) {
-            release(new int[] {claim(endpoint, PortBits.TARGET_TCP)});
+            release(claim(endpoint, PortBits.TARGET_TCP));
         }
     }
 
-    private int free(Endpoint endpoint) {
+    private int allocate(Endpoint endpoint) {
         int index = nextFree();
         if (index >= State.TARGET_CAPACITY) {
             throw new RefusedException(
@@ -112,30 +107,31 @@ final class TargetNumbers {
     }
 
     int index(Endpoint endpoint) {
-        TargetId target = targets.get(endpoint);
-        if (target == null) {
-            throw new IllegalStateException("target " + endpoint + " has no index");
+        return id(endpoint).index();
+    }
+
+    private TargetId id(Endpoint endpoint) {
+        if (targets.get(endpoint) instanceof TargetId id) {
+            return id;
         }
-        return target.index();
+        throw new IllegalStateException("target " + endpoint + " has no index");
     }
 
     /** Frees and returns the indices of removed targets, once their flows have ended and the reuse delay is over. */
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);
-            TargetId target = endpoint == null ? null : targets.get(endpoint);
-            if (endpoint != null && target != null && uses.of(index) == 0) {
-                targets.put(endpoint, new TargetId(index, target.portBits(), now));
+            if (endpoint != null && uses.of(index) == 0) {
+                targets.put(endpoint, new TargetId(index, id(endpoint).portBits(), now));
             }
         }
         Set<Integer> gone = new HashSet<>();
         for (int index : idle) {
             Endpoint endpoint = endpoints.get(index);
-            TargetId target = endpoint == null ? null : targets.get(endpoint);
-            if (endpoint != null && target != null && ReuseDelay.isOver(target.idleSince(), delayMs, now)) {
+            if (endpoint != null && ReuseDelay.isOver(id(endpoint).idleSince(), delayMs, now)) {
+                count(endpoint.port(), id(endpoint).portBits(), 0);
                 targets.remove(endpoint);
                 endpoints.remove(index);
-                count(endpoint.port(), target.portBits(), 0);
                 taken.clear(index);
                 changed.add(index);
                 gone.add(index);

@@ -35,10 +35,7 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /**
-     * Like {@link #shortage(Desired)}, but includes the targets with host names. Assumes that each name resolves to one
-     * address. Returns empty if everything fits, or if the configuration has no host names.
-     */
+    /** Like {@link #shortage(Desired)}, assuming one address per host name. Empty if there are no host names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()
@@ -58,7 +55,8 @@ public final class TrialPlan {
                 .with(desired);
         Image empty = Image.empty(new Image.Parameters(desired.settings().timeouts(), false, false, 0));
         try {
-            ImagePlanner.derive(state, ImagePlan.recovered(empty, 0, 0), Installed.unused(empty), 0);
+            Installed nothing = new Installed(empty, Set.of(), Set.of(), Map::of, false);
+            ImagePlanner.derive(state, ImagePlan.recovered(empty, 0, 0), nothing, 0);
             return Optional.empty();
         } catch (RefusedException noRoom) {
             return Optional.of(String.valueOf(noRoom.getMessage()));

@@ -32,21 +32,16 @@ record WeightInputs(
     }
 
     /**
-     * Whether only the client's address is hashed to select a target. This is true in two cases:
-     *
-     * <ul>
-     *   <li>The target group sets {@code :session-persistence}.
-     *   <li>The proxy has a hashing algorithm and a persistence table. A client's parallel connections then reach the
-     *       same target, even before the table has an entry for the client.
-     * </ul>
-     *
-     * @param isPersistent whether the target group sets {@code :session-persistence}
+     * Whether only the client's address is hashed. That is so for a group with {@code :session-persistence}, and for a
+     * hashing algorithm with a persistence table. In the second case, a client's parallel connections reach the same
+     * target even before the table has an entry for the client.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();
     }
 
     TableOrder order(boolean isByClient) {
-        return isByClient ? TableOrder.BY_HOST : algorithm.hashes() ? TableOrder.BY_ENDPOINT : TableOrder.ROUND_ROBIN;
+        TableOrder byAlgorithm = algorithm.hashes() ? TableOrder.BY_ENDPOINT : TableOrder.ROUND_ROBIN;
+        return isByClient ? TableOrder.BY_HOST : byAlgorithm;
     }
 }

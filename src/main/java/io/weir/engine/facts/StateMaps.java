@@ -11,25 +11,24 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-final class ConditionCopies {
+/** Helpers for the immutable maps that hold the runtime state of targets. */
+public final class StateMaps {
 
-    private ConditionCopies() {}
+    private StateMaps() {}
 
-    /**
-     * Returns the targets whose current weight may differ from their configured weight. These are the targets that are
-     * unhealthy, or that have a health override, a circuit breaker state, a drain or a slow start.
-     */
-    static Set<ProxyTarget> adjusted(Conditions conditions) {
-        Set<ProxyTarget> all = new HashSet<>(conditions.forced().keySet());
-        all.addAll(conditions.circuits().keySet());
-        all.addAll(conditions.drains().keySet());
-        all.addAll(conditions.backSince().keySet());
-        conditions.health().forEach((target, found) -> {
-            if (found.status() == HealthTrack.Status.UNHEALTHY) {
-                all.add(target);
+    /** Returns the keys whose values match, in a mutable set. */
+    public static <K, V> Set<K> keys(Map<K, V> map, Predicate<V> matches) {
+        Set<K> keys = new HashSet<>();
+        map.forEach((key, value) -> {
+            if (matches.test(value)) {
+                keys.add(key);
             }
         });
-        return all;
+        return keys;
+    }
+
+    public static Set<ProxyTarget> unhealthy(Conditions conditions) {
+        return keys(conditions.health(), health -> health.status() == HealthTrack.Status.UNHEALTHY);
     }
 
     /** Whether no target has a check result, override, circuit breaker, drain or slow start. Ignores counters. */
@@ -64,23 +63,15 @@ final class ConditionCopies {
 
     /** Ends slow start for the targets that have reached their full weight. */
     static Conditions withoutRecovered(Conditions conditions, Duration step, long now) {
-        if (conditions.backSince().values().stream().noneMatch(since -> Recovery.percent(since, step, now) == 100)) {
-            return conditions;
-        }
-        Map<ProxyTarget, Long> left = new HashMap<>(conditions.backSince());
-        left.values().removeIf(since -> Recovery.percent(since, step, now) == 100);
-        return conditions.withBackSince(left);
+        Set<ProxyTarget> recovered = keys(conditions.backSince(), since -> Recovery.percent(since, step, now) == 100);
+        return recovered.isEmpty()
+                ? conditions
+                : conditions.withBackSince(only(conditions.backSince(), target -> !recovered.contains(target)));
     }
 
     static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {
         Map<K, V> all = new HashMap<>(earlier);
         all.putAll(later);
         return all;
-    }
-
-    static <K, V> Map<K, V> minus(Map<K, V> map, K key) {
-        Map<K, V> less = new HashMap<>(map);
-        less.remove(key);
-        return less;
     }
 }
