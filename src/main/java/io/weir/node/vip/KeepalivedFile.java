@@ -40,7 +40,7 @@ public final class KeepalivedFile {
     private boolean followsWeir;
     private boolean tracksReadiness;
 
-    /** Parses the file. Throws {@link UncheckedIOException} if it or an included file cannot be read. */
+    /** Throws {@link UncheckedIOException} if {@link KeepalivedReader} cannot read the file or an included file. */
     public KeepalivedFile(Path path) {
         this.path = path;
         KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);
@@ -146,7 +146,7 @@ public final class KeepalivedFile {
         return tracksReadiness;
     }
 
-    /** Returns false if the file has variables, conditions or loops, which this parser does not expand. */
+    /** Returns false if the file has variables, conditions or loops, which this class does not expand. */
     public boolean isUnderstood() {
         return isUnderstood;
     }

@@ -2,9 +2,11 @@ package io.weir.node.vip;
 
 import io.weir.engine.Notice.VipNotice;
 import io.weir.linux.files.LineFile;
+import io.weir.policy.Transition;
 import io.weir.policy.VipRole;
 import io.weir.policy.VipRole.Told;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,20 +33,26 @@ public final class VipWatch implements AutoCloseable {
     /** A line of the stored roles: the time of the last change, the role and the VRRP instance. */
     private static final Pattern STORED_ROLE = Pattern.compile("([0-9]{1,18}) ([A-Z]+) (.+)");
 
-    private final VipRoles roles = new VipRoles();
+    /** A report of keepalived, such as {@code INSTANCE "clients" MASTER 100}. */
+    private static final Pattern REPORT =
+            Pattern.compile("(INSTANCE|GROUP) \"([^\"]{1,64})\" ([A-Z_]{1,32})( -?[0-9]{1,5})?");
+
+    /** A cap on the tracked VRRP instances, because any writer to the FIFO can invent new ones. */
+    private static final int MAX_INSTANCES = 256;
+
     private final LineFile record;
     private final Consumer<VipNotice> listener;
     private final Inference inference;
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /**
-     * True if keepalived reported the VRRP roles, false if they were inferred. While the FIFO is being read, lock
-     * {@link #roles} before changing this field.
-     */
-    private volatile boolean isReported;
+    /** Guards changes of the fields below while the FIFO is being read. */
+    private final Object lock = new Object();
 
+    private volatile Map<String, VipRole> roles = Map.of();
+    private volatile boolean isReported; // false if the roles were inferred
     private volatile Optional<String> missingReports = Optional.empty();
+    private boolean hasLoggedBadLine;
 
     /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
@@ -69,8 +77,8 @@ public final class VipWatch implements AutoCloseable {
         }
         fifo.ifPresent(NotifyFifo::close);
         path = wanted;
-        roles.restore(wanted.isPresent() ? lastKnown(record) : Map.of());
-        isReported = !roles.all().isEmpty();
+        setRoles(wanted.isPresent() ? lastKnown(record) : Map.of());
+        isReported = !roles.isEmpty();
         missingReports = Optional.empty();
         fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
@@ -81,9 +89,8 @@ public final class VipWatch implements AutoCloseable {
         for (String text : file.text().split("\n")) {
             Matcher line = STORED_ROLE.matcher(text);
             if (line.matches()) {
-                Optional<Told> reported = Told.of(line.group(2));
-                reported.ifPresent(
-                        word -> roles.put(line.group(3), VipRole.first(word, Long.parseLong(line.group(1)))));
+                long since = Long.parseLong(line.group(1));
+                Told.of(line.group(2)).ifPresent(word -> roles.put(line.group(3), VipRole.first(word, since)));
             }
         }
 
@@ -108,7 +115,7 @@ public final class VipWatch implements AutoCloseable {
 
     /** The roles by VRRP instance; empty until keepalived reports one. */
     public Map<String, VipRole> roles() {
-        return roles.all();
+        return roles;
     }
 
     /** Returns why keepalived's role reports do not reach this node; empty if no problem is known. */
@@ -117,7 +124,7 @@ public final class VipWatch implements AutoCloseable {
     }
 
     private void infer(Path file, boolean isUnreadable) {
-        synchronized (roles) {
+        synchronized (lock) {
             if (isUnreadable && isReported) {
                 isReported = false;
                 store(record, Map.of());
@@ -130,9 +137,8 @@ public final class VipWatch implements AutoCloseable {
                 missingReports = found.map(_ -> "keepalived runs and reports nothing at " + file
                         + ": check that its vrrp_notify_fifo is that path, then systemctl restart keepalived");
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
-                roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
-                inferred.forEach((instance, role) -> roles.reported(instance, role, System.currentTimeMillis())
-                        .ifPresent(listener));
+                roles.keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
+                inferred.forEach((instance, role) -> update(instance, role).ifPresent(listener));
             } catch (RuntimeException failed) { // for example, too many open files
                 LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", failed);
             }
@@ -140,27 +146,66 @@ public final class VipWatch implements AutoCloseable {
     }
 
     private void onLine(String line) {
-        long before = roles.refused();
-        synchronized (roles) {
-            Optional<VipNotice> change = roles.accept(line, System.currentTimeMillis());
-            boolean isFirst = !isReported && roles.refused() == before;
-            if (isFirst) {
+        Matcher words = REPORT.matcher(line);
+        Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();
+        synchronized (lock) {
+            boolean isValid = reported.isPresent();
+            Optional<VipNotice> change = Optional.empty();
+            if (isValid && words.group(1).equals("INSTANCE")) { // GROUP lines only duplicate INSTANCE lines
+                String instance = words.group(2);
+                forgetOthersIfRestarted(instance, reported.get());
+                change = update(instance, reported.get());
+                isValid = roles.containsKey(instance);
+            }
+            if (!isValid) {
+                logFirstBadLine(line);
+            } else if (!isReported || change.isPresent()) {
                 isReported = true;
+                store(record, roles);
+                change.ifPresent(listener);
             }
-            if (isFirst || change.isPresent()) {
-                store(record, roles.all());
-            }
-            change.ifPresent(listener);
-        }
-        if (before == 0 && roles.refused() == 1) { // log only the first bad line, because many may follow
-            LOG.warn(
-                    "a line in the VRRP notify FIFO is not from keepalived, or this version does not know it: '{}'",
-                    printable(line));
         }
     }
 
-    private static String printable(String line) {
-        return line.replaceAll("[^\\x20-\\x7e]", "?");
+    /** A restarted keepalived reports all its instances again, and its configuration may have changed. */
+    private void forgetOthersIfRestarted(String instance, Told reported) {
+        if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
+            VipRole known = roles.get(instance);
+            setRoles(known == null ? Map.of() : Map.of(instance, known));
+        }
+    }
+
+    /** Updates an instance's role, and returns the change. Ignores a new instance beyond {@link #MAX_INSTANCES}. */
+    private Optional<VipNotice> update(String instance, Told reported) {
+        long now = System.currentTimeMillis();
+        VipRole before = roles.get(instance);
+        if (before == null) {
+            return roles.size() == MAX_INSTANCES
+                    ? Optional.empty()
+                    : Optional.of(put(instance, VipRole.first(reported, now), ""));
+        }
+        Transition<VipRole> next = before.on(reported, now);
+        return next.isChange() ? Optional.of(put(instance, next.state(), next.why())) : Optional.empty();
+    }
+
+    private VipNotice put(String instance, VipRole role, String reason) {
+        Map<String, VipRole> changed = new HashMap<>(roles);
+        changed.put(instance, role);
+        setRoles(changed);
+        return new VipNotice(instance, role, reason);
+    }
+
+    private void setRoles(Map<String, VipRole> next) {
+        roles = Collections.unmodifiableSortedMap(new TreeMap<>(next));
+    }
+
+    private void logFirstBadLine(String line) {
+        if (!hasLoggedBadLine) {
+            hasLoggedBadLine = true;
+            LOG.warn(
+                    "a line in the VRRP notify FIFO is not from keepalived, or this version does not know it: '{}'",
+                    line.replaceAll("[^\\x20-\\x7e]", "?"));
+        }
     }
 
     @Override
