@@ -12,11 +12,13 @@ import io.weir.engine.DataplaneException;
 import io.weir.model.Change;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.Target;
 import io.weir.node.reload.ConfigSource.Wanted;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Runs the reloads that are requested through the admin API, and returns their results to the caller. */
 public record AdminReload(Reload reload, ConfigSource source) implements ManagedNode.Reload {
@@ -40,14 +42,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         Map<String, String> moved = own.revisions()
                 ? SharedText.ownChanges(own, wanted.desired().settings())
                 : FilePaths.moved(reload.running(), wanted.desired());
-        FilePaths.newTargetFile(
-                        reload.running().proxies(),
-                        wanted.desired().proxies().stream().flatMap(Proxy::targets),
-                        own)
-                .ifPresent(why -> moved.put("proxies", why));
-        if (!moved.isEmpty()) {
-            throw wanted.file().wrong(moved);
-        }
+        Stream<Target> targets = wanted.desired().proxies().stream().flatMap(Proxy::targets);
+        FilePaths.newTargetFile(reload.running().proxies(), targets, own)
+                .ifPresent(error -> moved.put("proxies", error));
+        wanted.requireNoErrors(moved);
         return wanted;
     }
 
@@ -59,15 +57,12 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         } catch (ConfigException refused) {
             throw ConfigCodec.refusal(refused);
         } catch (DataplaneException refused) {
-            throw new HttpError(
-                    503,
+            throw HttpError.unavailable(
                     "dataplane",
                     "the kernel refused the change, and the previous configuration stays in effect: "
-                            + refused.getMessage(),
-                    List.of(),
-                    Map.of("Retry-After", "1"));
+                            + refused.getMessage());
         } catch (IllegalStateException refused) {
-            throw new HttpError(409, "not-possible", String.valueOf(refused.getMessage()), List.of(), Map.of());
+            throw new HttpError(409, "not-possible", String.valueOf(refused.getMessage()));
         }
     }
 }

@@ -7,6 +7,7 @@ import io.weir.model.Desired;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -19,45 +20,33 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 
-    /**
-     * A parsed file and the resulting configuration.
-     *
-     * @param installer applies the configuration; present only if revisions are enabled
-     */
+    /** A parsed file and its configuration. With revisions, {@code installer} is present and applies it. */
     public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
-        Wanted(ConfigFile file, Desired desired) {
-            this(file, desired, Optional.empty());
+        /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */
+        void requireNoErrors(Map<String, String> errors) {
+            if (!errors.isEmpty()) {
+                throw file.wrong(errors);
+            }
         }
 
         /** @throws io.weir.config.ConfigException listing every setting that this version does not support */
         static Wanted of(ConfigFile file) {
-            return new Wanted(file, file.runnable());
+            return new Wanted(file, file.runnable(), Optional.empty());
         }
     }
 
     public Wanted read() {
-        requireRegular();
-        Wanted wanted = Wanted.of(NodeFile.read(file));
-        Desired desired = wanted.desired();
-        return completion.apply(
-                statistics
-                        ? new Wanted(
-                                wanted.file(),
-                                new Desired(
-                                        desired.proxies(), desired.settings().withStatsEnabled(true)))
-                        : wanted);
-    }
-
-    /** Refuses special files such as pipes, because a read could block forever and delay every later reload. */
-    private void requireRegular() {
+        // Refuse special files such as pipes, because a read could block forever and delay every later reload.
         if (Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file)) {
-            throw new ConfigException(
-                    file.toString(),
-                    List.of(new ConfigError(
-                            "",
-                            0,
-                            "is not a regular file, so weir cannot read it again for a reload: use a regular file")));
+            String message = "is not a regular file, so weir cannot read it again for a reload: use a regular file";
+            throw new ConfigException(file.toString(), List.of(new ConfigError("", 0, message)));
         }
+        ConfigFile content = NodeFile.read(file);
+        Desired desired = content.runnable();
+        if (statistics) {
+            desired = new Desired(desired.proxies(), desired.settings().withStatsEnabled(true));
+        }
+        return completion.apply(new Wanted(content, desired, Optional.empty()));
     }
 }

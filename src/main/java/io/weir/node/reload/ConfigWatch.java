@@ -4,13 +4,19 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.Scheduler;
 import io.weir.linux.FileChanges;
 import io.weir.linux.FileChanges.DirectoryEntry;
+import io.weir.linux.files.SafePath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reports changes to the content of the configuration file. It notices when a writer closes the file, when a rename
@@ -25,7 +31,7 @@ public final class ConfigWatch implements AutoCloseable {
     private final Scheduler scheduler = new Scheduler();
 
     // After start(), only the background task uses these fields.
-    private PathResolution path;
+    private Set<DirectoryEntry> path = Set.of();
     private Optional<ByteBuffer> last = Optional.empty();
     private boolean mustReadAgain;
 
@@ -33,7 +39,6 @@ public final class ConfigWatch implements AutoCloseable {
     public ConfigWatch(Path file, Runnable changed) {
         this.file = file;
         this.changed = changed;
-        this.path = PathResolution.of(file);
     }
 
     public ConfigWatch start() {
@@ -46,14 +51,58 @@ public final class ConfigWatch implements AutoCloseable {
     /** Watches every directory on the file's path. Starts over if a symlink on the path changed in the meantime. */
     private void watchPath() {
         do {
-            path = PathResolution.of(file);
-            changes.watch(path.directories(), file);
-        } while (!PathResolution.of(file).equals(path));
+            path = resolvePath();
+            changes.watch(path.stream().map(DirectoryEntry::directory).collect(Collectors.toSet()), file);
+        } while (!resolvePath().equals(path));
+    }
+
+    /**
+     * Returns the directory entries that the kernel reads to find the file (path_resolution(7)). While none of them
+     * changes, the path leads to the same file. The entries' directories contain no symlinks.
+     */
+    private Set<DirectoryEntry> resolvePath() {
+        Set<DirectoryEntry> entries = new HashSet<>();
+        Path root = Path.of("/");
+        Path directory = root;
+        Deque<String> remaining =
+                new ArrayDeque<>(List.of(file.toAbsolutePath().toString().split("/")));
+        int links = 0;
+        while (!remaining.isEmpty()) {
+            String name = remaining.pop();
+            Path child = directory.resolve(name);
+            if (Set.of("", ".", "..").contains(name)) {
+                directory = child.normalize();
+                continue;
+            }
+            entries.add(new DirectoryEntry(directory, name));
+            if (Files.isSymbolicLink(child) && links++ < SafePath.MAX_LINKS) {
+                String target = linkTarget(child);
+                directory = target.startsWith("/") ? root : directory;
+                List.of(target.split("/")).reversed().forEach(remaining::push);
+            } else if (Files.isDirectory(child)) {
+                directory = child;
+            } else {
+                break; // reached the file itself, or an entry that does not exist
+            }
+        }
+        return entries;
+    }
+
+    private static String linkTarget(Path link) {
+        try {
+            return Files.readSymbolicLink(link).toString();
+        } catch (IOException justRemoved) {
+            return "";
+        }
+    }
+
+    private boolean affectsPath(DirectoryEntry entry) {
+        return entry.name().isEmpty() || path.contains(entry);
     }
 
     private void awaitChange() {
         Optional<Set<DirectoryEntry>> entries = changes.await(mustReadAgain);
-        if (entries.isPresent() && (mustReadAgain || path.isAffectedBy(entries.get()))) {
+        if (entries.isPresent() && (mustReadAgain || entries.get().stream().anyMatch(this::affectsPath))) {
             watchPath();
             mustReadAgain = !checkContent();
         }
@@ -77,10 +126,7 @@ public final class ConfigWatch implements AutoCloseable {
         return true;
     }
 
-    /**
-     * Reads the file. Treats an empty file as missing, because a writer may have truncated it and not yet written the
-     * new content.
-     */
+    /** Treats an empty file as missing, because a writer may have truncated it and not yet written the content. */
     private Optional<ByteBuffer> content() {
         try (InputStream stream = Files.newInputStream(file)) {
             // Read only one byte more than the size limit, because a longer file is refused anyway.

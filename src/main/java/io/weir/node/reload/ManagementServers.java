@@ -4,25 +4,24 @@ import io.weir.admin.metrics.MetricsServer;
 import io.weir.admin.server.AdminServer;
 import io.weir.model.AdminApi;
 import io.weir.model.ControlPlane;
+import io.weir.model.ControlPlane.Metrics;
 import java.util.Optional;
 import java.util.function.Function;
 
 /** A node's admin API and metrics servers, which a reload can change. Not thread-safe. */
 public final class ManagementServers implements AutoCloseable {
 
-    private static final ControlPlane.Metrics NONE = ControlPlane.Metrics.DEFAULT;
-
     private final Function<AdminApi, AdminServer> startAdmin;
-    private final Function<ControlPlane.Metrics, MetricsServer> startMetrics;
+    private final Function<Metrics, MetricsServer> startMetrics;
     private Optional<AdminServer> admin = Optional.empty();
     private Optional<MetricsServer> metrics = Optional.empty();
-    private ControlPlane.Metrics metricsSettings = NONE;
+    private Metrics metricsSettings = Metrics.DEFAULT;
 
     /** A validated change of settings. The caller runs either {@code commit} or {@code undo}. */
     record PreparedChange(Runnable commit, Runnable undo) {}
 
     public ManagementServers(
-            Function<AdminApi, AdminServer> startAdmin, Function<ControlPlane.Metrics, MetricsServer> startMetrics) {
+            Function<AdminApi, AdminServer> startAdmin, Function<Metrics, MetricsServer> startMetrics) {
         this.startAdmin = startAdmin;
         this.startMetrics = startMetrics;
     }
@@ -39,65 +38,57 @@ public final class ManagementServers implements AutoCloseable {
         }
     }
 
-    private Optional<MetricsServer> listener(ControlPlane.Metrics settings) {
-        return Optional.of(settings).filter(ControlPlane.Metrics::enabled).map(startMetrics);
+    private Optional<MetricsServer> listener(Metrics settings) {
+        return Optional.of(settings).filter(Metrics::enabled).map(startMetrics);
     }
 
     /**
-     * Prepares a change of settings by reading the new files and opening the new ports. The admin API's port cannot
-     * change.
+     * Reads the new files and opens the new ports. The admin API's port cannot change.
      *
      * @throws IllegalStateException if a file or port cannot be used; the old settings then stay in force
      */
     PreparedChange prepare(ControlPlane settings) {
         Optional<Runnable> adminChange = admin.map(server -> server.prepare(settings.adminApi()));
         PreparedChange metricsChange = changeMetrics(settings.metrics());
-        return new PreparedChange(
-                () -> {
-                    metricsChange.commit().run();
-                    adminChange.ifPresent(Runnable::run);
-                },
-                metricsChange.undo());
+        Runnable commit = () -> {
+            metricsChange.commit().run();
+            adminChange.ifPresent(Runnable::run);
+        };
+        return new PreparedChange(commit, metricsChange.undo());
     }
 
-    private PreparedChange changeMetrics(ControlPlane.Metrics wanted) {
-        if (wanted.equals(metricsSettings)) {
+    private PreparedChange changeMetrics(Metrics wanted) {
+        Metrics before = metricsSettings;
+        if (wanted.equals(before)) {
             return new PreparedChange(() -> {}, () -> {});
         }
-        return isSamePort(wanted, metricsSettings) ? reopenOnSamePort(wanted) : openOnNewPort(wanted);
+        if (isSamePort(wanted, before)) {
+            reopen(wanted);
+            return new PreparedChange(() -> {}, () -> reopen(before));
+        }
+        Optional<MetricsServer> opened = listener(wanted);
+        Runnable commit = () -> {
+            metrics.ifPresent(MetricsServer::close);
+            metrics = opened;
+            metricsSettings = wanted;
+        };
+        return new PreparedChange(commit, () -> opened.ifPresent(MetricsServer::close));
     }
 
-    private static boolean isSamePort(ControlPlane.Metrics one, ControlPlane.Metrics other) {
+    private static boolean isSamePort(Metrics one, Metrics other) {
         return one.enabled() && other.enabled() && one.bind().equals(other.bind()) && one.port() == other.port();
     }
 
     /** Closes the old server first, because two servers cannot share a port. */
-    private PreparedChange reopenOnSamePort(ControlPlane.Metrics wanted) {
-        ControlPlane.Metrics before = metricsSettings;
-        reopen(before, wanted);
-        return new PreparedChange(() -> {}, () -> reopen(wanted, before));
-    }
-
-    private void reopen(ControlPlane.Metrics before, ControlPlane.Metrics wanted) {
+    private void reopen(Metrics wanted) {
         metrics.ifPresent(MetricsServer::close);
         try {
             metrics = listener(wanted);
             metricsSettings = wanted;
         } catch (RuntimeException failed) {
-            metrics = listener(before);
+            metrics = listener(metricsSettings);
             throw failed;
         }
-    }
-
-    private PreparedChange openOnNewPort(ControlPlane.Metrics wanted) {
-        Optional<MetricsServer> opened = listener(wanted);
-        return new PreparedChange(
-                () -> {
-                    metrics.ifPresent(MetricsServer::close);
-                    metrics = opened;
-                    metricsSettings = wanted;
-                },
-                () -> opened.ifPresent(MetricsServer::close));
     }
 
     @Override

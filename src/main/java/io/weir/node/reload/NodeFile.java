@@ -73,26 +73,27 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
         Settings settings = read.desired().settings();
         Map<Path, Prefixes> kept = copies.apply(settings.pinPath()).read();
-        List<String> lines = new ArrayList<>();
-        return new NodeFile(PrefixFiles.from(list -> content(list, kept, lines), () -> ConfigFile.read(file)), lines);
+        List<String> warnings = new ArrayList<>();
+        return new NodeFile(
+                PrefixFiles.from(list -> content(list, kept, warnings), () -> ConfigFile.read(file)), warnings);
     }
 
-    private static Prefixes content(Path file, Map<Path, Prefixes> kept, List<String> lines) {
+    private static Prefixes content(Path file, Map<Path, Prefixes> kept, List<String> warnings) {
         Prefixes before = kept.get(file);
         if (before == null) {
             return PrefixFiles.read(file);
         }
-        String why;
+        String problem;
         try {
             Prefixes read = PrefixFiles.read(file);
             if (!read.all().isEmpty() || before.all().isEmpty()) {
                 return read;
             }
-            why = file + " is empty";
+            problem = file + " is empty";
         } catch (IllegalArgumentException invalid) {
-            why = String.valueOf(invalid.getMessage());
+            problem = String.valueOf(invalid.getMessage());
         }
-        lines.add(why + "; the previous list is used at startup, until a reload reads the file");
+        warnings.add(problem + "; the previous list is used at startup, until a reload reads the file");
         return before;
     }
 }

@@ -70,10 +70,7 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /**
-     * Returns the pin path and admin API address of the running node that uses this configuration file. If no such node
-     * is running, reads the two values from the file itself, even if the file has errors.
-     */
+    /** Locates the running node that uses this file. Without such a node, reads the file, even if it has errors. */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         return running(source, written.flatMap(node -> node.adminApi().apiKey()))
@@ -87,7 +84,7 @@ public final class NodeRecord {
                     .flatMap(file -> read(file, source, key).stream())
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())
                     .findFirst()
-                    .map(NodeRecord::reloaded);
+                    .map(NodeRecord::withApiKeys);
         } catch (IOException noneHasRun) {
             return Optional.empty();
         }
@@ -108,18 +105,16 @@ public final class NodeRecord {
                             .flatMap(cert -> path(values, "tls-key").map(secret -> new AdminApi.Tls(cert, secret))),
                     Optional.empty());
             Optional<Path> started = path(values, "source");
-            return started.isPresent()
-                            && Files.isSameFile(
-                                    started.get(), source.toAbsolutePath().normalize())
-                    ? path(values, "pin-path").map(pins -> new NodeLocation(pins, admin))
-                    : Optional.empty();
+            boolean isSame = started.isPresent()
+                    && Files.isSameFile(started.get(), source.toAbsolutePath().normalize());
+            return isSame ? path(values, "pin-path").map(pins -> new NodeLocation(pins, admin)) : Optional.empty();
         } catch (IOException | IllegalArgumentException damaged) {
             return Optional.empty();
         }
     }
 
     /** Adds the API keys from the node's saved configuration, which only root and the node's user may read. */
-    private static NodeLocation reloaded(NodeLocation node) {
+    private static NodeLocation withApiKeys(NodeLocation node) {
         try {
             return NodeLocation.of(
                     RunningConfig.fromRecord(node.pinPath()).desired().settings());

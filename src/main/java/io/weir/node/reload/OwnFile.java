@@ -32,10 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /**
-     * If an attempt to save the allow and deny lists is refused within this time, it is retried. Such a quick refusal
-     * probably means that the attempt collided with another reload.
-     */
+    /** A refusal to save the lists within this time is retried, because it probably collided with another reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -59,11 +56,9 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);
         if (hasSharedEdits(file, known, whole)) {
-            throw read.file()
-                    .wrong(
-                            Map.of(
-                                    "proxies",
-                                    "with :revisions true, a reload changes no proxy and no common setting: make that change with 'weir edit', and undo it in this file"));
+            String message =
+                    "with :revisions true, a reload changes no proxy and no common setting: make that change with 'weir edit', and undo it in this file";
+            throw read.file().wrong(Map.of("proxies", message));
         }
         return new Wanted(read.file(), whole, Optional.of(_ -> install(file, lists)));
     }
@@ -81,11 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether someone edited the shared part of the file, that is, the proxies and the cluster-wide settings. The
-     * shared part counts as unedited if it is absent, or if it is the same as in {@code known} or {@code served}.
-     *
-     * @param known the previous content of the file
-     * @param served the running revision
+     * Whether the file's proxies or cluster-wide settings were edited. They count as unedited if they are absent, or
+     * equal those of the previous file ({@code known}) or of the running revision ({@code served}).
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))

@@ -12,9 +12,11 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
+import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.ConfigSource.Wanted;
 import java.util.HashSet;
@@ -52,7 +54,7 @@ public final class Reload {
     private final ReloadCounts counts;
     private final ReloadRecord record;
     private final Runnable ended;
-    private final UnsavedChanges unsaved = new UnsavedChanges(this::running);
+    private final UnsavedChanges unsaved = new UnsavedChanges();
 
     /**
      * @param unresolved selects the host names that have no known address
@@ -79,27 +81,27 @@ public final class Reload {
     /**
      * Applies the configuration, and reports the result in the log and in the {@link ReloadRecord}.
      *
-     * @param why the reason for the reload, for the log
+     * @param trigger the reason for the reload, for the log
      * @return the changes that were applied
      * @throws ConfigException with all errors in the configuration
      * @throws RefusedException if the configuration conflicts with the current state
      * @throws DataplaneException if the data path refused the change; the previous configuration is then restored
      * @throws IllegalStateException if a port or a file cannot be used
      */
-    public List<Change> run(String why, Supplier<Wanted> reading) {
-        return run(why, reading, counts::failed);
+    public List<Change> run(String trigger, Supplier<Wanted> reading) {
+        return run(trigger, reading, counts::failed);
     }
 
     /**
      * Applies a configuration that was sent to the admin API. A failure does not raise the {@code reload_failed} alert,
      * because the API caller gets the error and the configuration file is not at fault.
      */
-    List<Change> runSent(String why, Supplier<Wanted> reading) {
-        return run(why, reading, (result, _) -> counts.failedForCaller(result));
+    List<Change> runSent(String trigger, Supplier<Wanted> reading) {
+        return run(trigger, reading, (result, _) -> counts.failedForCaller(result));
     }
 
     private synchronized List<Change> run(
-            String why, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
+            String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
         // Closing the executor waits for its tasks, so even a refused reload leaves no work behind that holds heap.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
@@ -107,17 +109,15 @@ public final class Reload {
             Wanted wanted = reading.get();
             unsaved.reloading(true);
             Desired running = running();
-            requireNoRestart(wanted, Changes.between(settingsOf(running), settingsOf(wanted.desired())));
+            requireNoRestart(wanted, running);
             if (wanted.installer().isEmpty()) {
                 requireNames(wanted, running);
             }
             // Describing a large configuration takes about as long as applying it, so do both at the same time.
-            CompletableFuture<List<Change>> differences =
+            var differences =
                     CompletableFuture.supplyAsync(() -> Changes.between(running, wanted.desired()), describer);
-            CompletableFuture<String> text =
-                    CompletableFuture.supplyAsync(() -> ConfigText.compact(wanted.desired()), describer);
-            CompletableFuture<List<String>> warnings =
-                    CompletableFuture.supplyAsync(wanted.file()::warnings, describer);
+            var text = CompletableFuture.supplyAsync(() -> ConfigText.compact(wanted.desired()), describer);
+            var warnings = CompletableFuture.supplyAsync(wanted.file()::warnings, describer);
             Optional<Change> keyring = apply(wanted);
             List<Change> changes =
                     Stream.concat(differences.join().stream(), keyring.stream()).toList();
@@ -126,29 +126,33 @@ public final class Reload {
                 unsaved.read(wanted.desired());
                 record.recordOwnFile(wanted.file().desired());
             });
-            done(why, changes);
+            reportSuccess(trigger, changes);
             warnings.join().forEach(LOG::warn); // last, because finding them reads files, which may be slow
             return changes;
         } catch (ConfigException | RefusedException refused) {
-            refused(count, Result.REFUSED, why, refused);
+            reportFailure(count, Result.REFUSED, trigger, refused);
             throw refused;
         } catch (RuntimeException failed) {
-            refused(count, Result.FAILED, why, failed);
+            reportFailure(count, Result.FAILED, trigger, failed);
             throw failed;
         }
     }
 
-    private void done(String why, List<Change> changes) {
+    private void reportSuccess(String trigger, List<Change> changes) {
         unsaved.reloading(false);
         Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
         counts.succeeded(result, System.currentTimeMillis() / 1e3);
         ended.run();
         record.succeed(result, changes);
-        LOG.info("reload ({}): {}", why, summary(changes));
-        lines(changes).forEach(line -> LOG.info("  {}", line));
+        LOG.info("reload ({}): {}", trigger, summary(changes));
+        changes.stream().limit(MAX_LISTED).forEach(change -> LOG.info("  {}", change.detailedLine()));
+        if (changes.size() > MAX_LISTED) {
+            LOG.info("  and {} more", changes.size() - MAX_LISTED);
+        }
     }
 
-    private void refused(BiConsumer<Result, List<String>> count, Result result, String why, RuntimeException cause) {
+    private void reportFailure(
+            BiConsumer<Result, List<String>> count, Result result, String trigger, RuntimeException cause) {
         List<String> reasons = cause instanceof ConfigException invalid
                 ? invalid.lines()
                 : List.of(String.valueOf(cause.getMessage()));
@@ -156,7 +160,7 @@ public final class Reload {
         count.accept(result, cause instanceof ConfigException invalid ? ErrorRanking.of(invalid) : reasons);
         ended.run();
         record.fail(result, reasons);
-        LOG.error("reload ({}): {}; the previous configuration stays in effect", why, result.word());
+        LOG.error("reload ({}): {}; the previous configuration stays in effect", trigger, result.word());
         reasons.forEach(line -> LOG.error("  {}", line));
     }
 
@@ -171,10 +175,9 @@ public final class Reload {
 
     /** Applies the configuration. Returns the change of the cluster's keyring, if there is one. */
     private Optional<Change> apply(Wanted wanted) {
-        ClusterReload cluster =
-                clusters.apply(wanted.desired().settings().control().cluster());
-        ManagementServers.PreparedChange listeners =
-                servers.prepare(wanted.desired().settings().control());
+        ControlPlane control = wanted.desired().settings().control();
+        ClusterReload cluster = clusters.apply(control.cluster());
+        ManagementServers.PreparedChange listeners = servers.prepare(control);
         try {
             wanted.installer().orElse(operations::replace).accept(wanted.desired());
         } catch (RuntimeException refused) {
@@ -186,9 +189,10 @@ public final class Reload {
         return cluster.change();
     }
 
-    /** Drops the proxies. Only settings can need a restart, and comparing the proxies takes long. */
-    private static Desired settingsOf(Desired desired) {
-        return new Desired(List.of(), desired.settings());
+    /** Returns the changes that need a restart. Skips the proxies, which never need one and are slow to compare. */
+    static Stream<Change> restartChanges(Settings before, Settings after) {
+        return Changes.between(new Desired(List.of(), before), new Desired(List.of(), after)).stream()
+                .filter(Change::needsRestart);
     }
 
     /** The configuration in force, with all changes that were made through an API. */
@@ -196,15 +200,14 @@ public final class Reload {
         return operations.status().desired().orElseThrow(() -> new IllegalStateException("nothing is configured yet"));
     }
 
-    private static void requireNoRestart(Wanted wanted, List<Change> changes) {
+    private static void requireNoRestart(Wanted wanted, Desired running) {
         Map<String, String> errors = new LinkedHashMap<>();
-        changes.stream()
-                .filter(Change::needsRestart)
+        restartChanges(running.settings(), wanted.desired().settings())
                 .forEach(change -> errors.put(
                         change.path(),
                         "cannot change while weir runs, from " + change.before().orElse("none") + " to "
                                 + change.after().orElse("none") + ": restart weir, or undo the change"));
-        refuse(wanted, errors);
+        wanted.requireNoErrors(errors);
     }
 
     /** Refuses the reload if a newly added host name does not resolve. Names already in use are not checked. */
@@ -222,41 +225,23 @@ public final class Reload {
                 errors.put(path, TargetFile.unresolved(host));
             }
         });
-        refuse(wanted, errors);
-    }
-
-    private static void refuse(Wanted wanted, Map<String, String> errors) {
-        if (!errors.isEmpty()) {
-            throw wanted.file().wrong(errors);
-        }
+        wanted.requireNoErrors(errors);
     }
 
     static String summary(List<Change> changes) {
         return changes.isEmpty() ? "nothing has changed" : Plural.of(changes.size(), "change");
     }
 
-    private static List<String> lines(List<Change> changes) {
-        Stream<String> more =
-                changes.size() > MAX_LISTED ? Stream.of("and " + (changes.size() - MAX_LISTED) + " more") : Stream.of();
-        return Stream.concat(changes.stream().limit(MAX_LISTED).map(Change::detailedLine), more)
-                .toList();
-    }
-
     /**
      * Tracks changes made through the API that are not in the configuration file, and that a reload or restart would
      * undo. Tracks nothing if {@code :revisions} is on, because that setting saves every change.
      */
-    public static final class UnsavedChanges {
+    public final class UnsavedChanges {
 
-        private final Supplier<Desired> running;
         private Optional<Desired> file = Optional.empty();
         private Optional<Desired> compared = Optional.empty();
         private List<Change> changes = List.of();
         private boolean isReloading;
-
-        UnsavedChanges(Supplier<Desired> running) {
-            this.running = running;
-        }
 
         /** Remembers the configuration that was applied from the file. Later differences count as unsaved changes. */
         public synchronized void read(Desired desired) {
@@ -264,21 +249,14 @@ public final class Reload {
             compared = Optional.empty();
         }
 
-        /**
-         * Sets whether a reload is running. During a reload, the running configuration already has changes from the new
-         * file, but is still compared with the old file. {@link #toFile} would mistake those changes for API changes,
-         * so it does not compare until the reload ends.
-         */
+        /** Suspends the comparison during a reload, when the new file's changes would be mistaken for API changes. */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }
 
-        /**
-         * Lists how the configuration file differs from the running configuration. Empty if there is no file, or if the
-         * setting {@code :revisions} is on.
-         */
+        /** Lists how the file differs from the running configuration. Empty without a file, or with revisions. */
         public synchronized Optional<List<Change>> toFile() {
-            Desired present = running.get();
+            Desired present = running();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {
                 changes = Changes.between(present, file.get());
                 compared = Optional.of(present);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.reload;
 
-import io.weir.config.Changes;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
-import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.node.host.PinLock;
 import io.weir.node.peers.StoredRevisions;
@@ -33,19 +31,17 @@ public final class ReloadForecast {
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {
-            return Optional.of(file)
-                    .filter(Files::isRegularFile) // skip a pipe, because the caller has already consumed its content
-                    .flatMap(_ -> isReplacement ? NodeRecord.find(file) : NodeRecord.running(file, Optional.empty()))
-                    .filter(node -> PinLock.holder(node.pinPath()).isPresent())
-                    .map(node -> {
-                        Desired edited = NodeFile.read(file).desired();
-                        return refusals(
-                                ReloadRecord.of(node.pinPath()),
-                                edited,
-                                () -> StoredRevisions.of(edited, Optional.of(file))
-                                        .desired());
-                    })
-                    .orElse(List.of());
+            if (!Files.isRegularFile(file)) {
+                return List.of(); // the caller has already consumed a pipe's content
+            }
+            var node = isReplacement ? NodeRecord.find(file) : NodeRecord.running(file, Optional.empty());
+            if (node.isEmpty() || PinLock.holder(node.get().pinPath()).isEmpty()) {
+                return List.of();
+            }
+            Desired edited = NodeFile.read(file).desired();
+            Supplier<Desired> served =
+                    () -> StoredRevisions.of(edited, Optional.of(file)).desired();
+            return refusals(ReloadRecord.of(node.get().pinPath()), edited, served);
         } catch (ConfigException | IllegalStateException unreadable) {
             LOG.debug("cannot determine whether a reload would accept {}", file, unreadable);
             return List.of();
@@ -56,8 +52,7 @@ public final class ReloadForecast {
     static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();
-        Changes.between(new Desired(List.of(), running.settings()), new Desired(List.of(), edited.settings())).stream()
-                .filter(Change::needsRestart)
+        Reload.restartChanges(running.settings(), edited.settings())
                 .forEach(change -> refusals.add(change.line() + " needs a restart"));
         Path known = ReloadRecord.ownFile(record);
         if (running.settings().revisions()

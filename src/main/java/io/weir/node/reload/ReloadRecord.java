@@ -58,12 +58,8 @@ public final class ReloadRecord {
 
     /** Formats a change as tab-separated columns. A missing value is an empty column; real values are never empty. */
     private static String text(Change change) {
-        return String.join(
-                "\t",
-                change.path(),
-                change.before().orElse(""),
-                change.after().orElse(""),
-                String.valueOf(change.needsRestart()));
+        return change.path() + "\t" + change.before().orElse("") + "\t"
+                + change.after().orElse("") + "\t" + change.needsRestart();
     }
 
     private static Change change(String text) {
@@ -115,10 +111,7 @@ public final class ReloadRecord {
                 Stream.concat(Stream.of(number + " " + word), lines.stream()).toList());
     }
 
-    /**
-     * Writes a file that only its owner may read, because a configuration can contain an API key. A write error does
-     * not fail the reload.
-     */
+    /** Only the owner may read the file, because it can contain an API key. A write error does not fail the reload. */
     private static void write(Path file, List<String> lines) {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }
@@ -127,12 +120,10 @@ public final class ReloadRecord {
     public static Optional<Entry> read(Path file) {
         try {
             List<String> lines = RuntimeFile.RELOAD.at(file).lines();
-            String[] first = lines.getFirst().split(" ", 2);
-            Optional<Result> result = first[1].equals(RUNNING)
-                    ? Optional.empty()
-                    : Stream.of(Result.values())
-                            .filter(known -> known.word().equals(first[1]))
-                            .findFirst();
+            String[] first = lines.getFirst().split(" ", 2); // the number, and a result or RUNNING
+            Optional<Result> result = Stream.of(Result.values())
+                    .filter(known -> known.word().equals(first[1]))
+                    .findFirst();
             return Optional.of(new Entry(Long.parseLong(first[0]), result, lines.subList(1, lines.size())));
         } catch (RuntimeException missingOrDamaged) {
             return Optional.empty();

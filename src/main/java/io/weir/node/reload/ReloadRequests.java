@@ -2,8 +2,8 @@ package io.weir.node.reload;
 
 import io.weir.model.Interrupts;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -31,23 +31,23 @@ public final class ReloadRequests implements AutoCloseable {
         return this;
     }
 
-    public synchronized void request(String why) {
-        reasons.add(why);
+    public synchronized void request(String reason) {
+        reasons.add(reason);
         notifyAll();
     }
 
     private void run() throws InterruptedException {
-        for (Collection<String> why = next(); !why.isEmpty(); why = next()) {
-            reload.accept(String.join(", ", why));
+        for (List<String> batch = next(); !batch.isEmpty(); batch = next()) {
+            reload.accept(String.join(", ", batch));
         }
     }
 
     /** Waits for reload requests and returns their reasons. Returns an empty collection after {@link #close}. */
-    private synchronized Collection<String> next() throws InterruptedException {
+    private synchronized List<String> next() throws InterruptedException {
         while (reasons.isEmpty() && !closed) {
             wait();
         }
-        Set<String> taken = closed ? Set.of() : new LinkedHashSet<>(reasons);
+        List<String> taken = closed ? List.of() : List.copyOf(reasons);
         reasons.clear();
         return taken;
     }

@@ -15,10 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /**
-     * Matches the status of a process that ignores SIGHUP (bit 0 of SigIgn). If SIGHUP is ignored when a JVM starts,
-     * the JVM never handles that signal.
-     */
+    /** Bit 0 of SigIgn means that SIGHUP is ignored. A JVM that starts that way never handles the signal. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -35,15 +32,16 @@ public final class ReloadSignal {
         if (node.isEmpty()) {
             return Optional.empty();
         }
-        if (hasStatus(node.get().pid(), IGNORES_HANG_UP)) {
-            throw new IllegalStateException("weir (process " + node.get().pid()
-                    + ") ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
+        long pid = node.get().pid();
+        String process = "weir (process " + pid + ")";
+        if (hasStatus(pid, IGNORES_HANG_UP)) {
+            throw new IllegalStateException(process
+                    + " ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // A reload that is already in progress may have read the old file. So note the number of the latest reload, and
-        // wait for a reload with a higher number.
+        // Wait for a reload with a higher number, because a running reload may have read the old file.
         long before = ReloadRecord.lastNumber(file);
-        Libc.hangUp(node.get().pid());
+        Libc.hangUp(pid);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)
@@ -52,16 +50,16 @@ public final class ReloadSignal {
                 return entry;
             }
             if (!node.get().isAlive()) {
-                throw new IllegalStateException("weir (process " + node.get().pid() + ") has ended: see its log");
+                throw new IllegalStateException(process + " has ended: see its log");
             }
-            if (hasStatus(node.get().pid(), STOPPED)) {
-                throw new IllegalStateException("weir (process " + node.get().pid()
-                        + ") is stopped by a signal, and will reload when it resumes: send it SIGCONT, or restart it");
+            if (hasStatus(pid, STOPPED)) {
+                throw new IllegalStateException(process
+                        + " is stopped by a signal, and will reload when it resumes: send it SIGCONT, or restart it");
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
-        throw new IllegalStateException("weir (process " + node.get().pid()
-                + ") has not reported the result of the reload within " + TIMEOUT.toSeconds() + " s: see its log");
+        throw new IllegalStateException(process + " has not reported the result of the reload within "
+                + TIMEOUT.toSeconds() + " s: see its log");
     }
 
     private static boolean hasStatus(long pid, Pattern line) {

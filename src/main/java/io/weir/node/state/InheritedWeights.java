@@ -6,10 +6,13 @@ import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.image.Image;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Target;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
 import io.weir.probe.CheckResult;
@@ -41,33 +44,23 @@ import org.slf4j.LoggerFactory;
  * the target counts as unhealthy. If the check passes, bad health cannot be the reason, so the target counts as
  * drained. The real reason may also have been an operator's health override or an open circuit breaker.
  */
-final class InheritedWeights {
+record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
     private static final Logger LOG = LoggerFactory.getLogger(InheritedWeights.class);
-
-    private InheritedWeights() {}
 
     /**
      * Infers health results and drains from the installed Maglev tables, and adds them to {@code state}.
      *
      * @param checked the names of the proxies that have health checks
      */
-    static void explain(
-            Image image,
-            Desired desired,
-            Set<String> checked,
-            Function<String, List<IpAddress>> addresses,
-            StoredState state,
-            long now) {
+    void explain(Set<String> checked, Function<String, List<IpAddress>> addresses) {
+        CompletableFuture<CheckResult> unchecked =
+                CompletableFuture.completedFuture(new CheckResult.Passed(Duration.ZERO, "not checked"));
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
         try (HealthChecks checks = new HealthChecks()) {
-            targetsWithoutSlots(image, desired, addresses, state, now)
-                    .forEach((target, probe) -> results.put(
-                            target,
-                            checked.contains(target.proxy())
-                                    ? checks.start(probe)
-                                    : CompletableFuture.completedFuture(
-                                            new CheckResult.Passed(Duration.ZERO, "not checked"))));
+            targetsWithoutSlots(addresses)
+                    .forEach((target, probe) ->
+                            results.put(target, checked.contains(target.proxy()) ? checks.start(probe) : unchecked));
             results.forEach((target, result) -> {
                 switch (result.join()) {
                     case CheckResult.Failed failed -> {
@@ -93,14 +86,8 @@ final class InheritedWeights {
         }
     }
 
-    /**
-     * Returns the targets that have no Maglev slots. A target is omitted if {@code state} already explains why: it has
-     * a drain, a health override or a circuit breaker for the target.
-     *
-     * <p>As a side effect, marks the targets that do have slots as healthy in {@code state}.
-     */
-    private static Map<ProxyTarget, Probe> targetsWithoutSlots(
-            Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
+    /** Returns the targets whose lack of slots {@code state} does not explain. Marks those with slots as healthy. */
+    private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
                 .flatMap(Proxy::hosts)
                 .distinct()
@@ -109,26 +96,29 @@ final class InheritedWeights {
         Map<Image.Slice, BitSet> indices = new HashMap<>();
         Map<ProxyTarget, Probe> out = new HashMap<>();
         for (Proxy proxy : desired.proxies()) {
-            served(image, proxy, indices)
-                    .ifPresent(served -> proxy.groups()
-                            .flatMap(group -> group.targets().stream()
-                                    .filter(target -> target.weight() > 0
-                                            && !group.options(target).backup()))
-                            .forEach(target -> {
-                                for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
-                                    ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
-                                    if (served.contains(endpoint)) {
-                                        state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));
-                                    } else if (known.contains(endpoint) && !state.explains(key)) {
-                                        out.putIfAbsent(
-                                                key,
-                                                Probe.of(target, endpoint, proxy.healthDefaults(desired.settings()))
-                                                        .behind(proxy));
-                                    }
-                                }
-                            }));
+            Optional<Set<Endpoint>> served = served(proxy, indices);
+            if (served.isEmpty()) {
+                continue;
+            }
+            HealthCheck defaults = proxy.healthDefaults(desired.settings());
+            proxy.groups().flatMap(InheritedWeights::primaries).forEach(target -> {
+                for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
+                    ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
+                    if (served.get().contains(endpoint)) {
+                        state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));
+                    } else if (known.contains(endpoint) && !state.explains(key)) {
+                        out.putIfAbsent(
+                                key, Probe.of(target, endpoint, defaults).behind(proxy));
+                    }
+                }
+            });
         }
         return out;
+    }
+
+    private static Stream<Target> primaries(Group group) {
+        return group.targets().stream()
+                .filter(target -> target.weight() > 0 && !group.options(target).backup());
     }
 
     /**
@@ -136,11 +126,11 @@ final class InheritedWeights {
      *
      * @param indices a cache of the targets in each Maglev table, because proxies may share tables
      */
-    private static Optional<Set<Endpoint>> served(Image image, Proxy proxy, Map<Image.Slice, BitSet> indices) {
+    private Optional<Set<Endpoint>> served(Proxy proxy, Map<Image.Slice, BitSet> indices) {
         Set<Integer> numbers = new HashSet<>();
         Set<Integer> groups = new HashSet<>();
         image.services().forEach((key, service) -> {
-            if (isListener(key, proxy.listen(), image)) {
+            if (isListener(key, proxy.listen())) {
                 numbers.add(service.proxy());
                 groups.add(service.group());
             }
@@ -154,14 +144,14 @@ final class InheritedWeights {
                 .flatMap(group -> Stream.of(IpAddress.Family.values())
                         .map(family -> image.groups().get(new Image.GroupKey(group, family))))
                 .filter(Objects::nonNull)
-                .flatMap(slice -> indices.computeIfAbsent(slice, _ -> indices(image, slice)).stream()
-                        .mapToObj(image.targets()::get))
+                .flatMap(slice ->
+                        indices.computeIfAbsent(slice, this::indices).stream().mapToObj(image.targets()::get))
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());
         return numbers.isEmpty() ? Optional.empty() : Optional.of(served);
     }
 
-    private static boolean isListener(Image.ServiceKey key, Listen listen, Image image) {
+    private boolean isListener(Image.ServiceKey key, Listen listen) {
         return key.address().equals(listen.address())
                 && key.port() == listen.ports().getFirst().first()
                 && listen.protocols().contains(key.protocol())
@@ -171,7 +161,7 @@ final class InheritedWeights {
                                 .anyMatch(hook -> hook != null && hook.interfaceIndex() == key.interfaceIndex()));
     }
 
-    private static BitSet indices(Image image, Image.Slice slice) {
+    private BitSet indices(Image.Slice slice) {
         BitSet indices = new BitSet();
         IntStream.of(image.slots().getOrDefault(slice, Image.Slots.of()).toArray())
                 .forEach(indices::set);

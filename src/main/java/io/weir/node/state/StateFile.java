@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of {@link StateLines}, which is replaced atomically. Its first line is {@code weir-state} and the format
- * version. The next two lines hold the {@link Origin}. The last line is {@code end}. A file without that line is
- * incomplete.
+ * A file of {@link StateLines}, which is replaced atomically. The first line has the format version, and the next two
+ * hold the {@link Origin}. The file is incomplete unless its last line is {@code end}.
  */
 final class StateFile {
 
@@ -42,14 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether a state file with the header lines {@code earlier} belongs to this load balancer instance. Any one of
-         * these conditions is enough:
-         * <ul>
-         * <li>The previous process's data path is still pinned.
-         * <li>The host has rebooted, which explains why the data path is gone.
-         * <li>This node uses the same configuration file as before. This case covers a restart after
-         *     {@code weir detach}.
-         * </ul>
+         * Whether a file with the header {@code earlier} belongs to this instance: the data path is still pinned, or a
+         * reboot has removed it, or the configuration file is the same, as after {@code weir detach}.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -57,7 +50,7 @@ final class StateFile {
         }
     }
 
-    private final LineFile file;
+    final LineFile file;
     private final Path path;
     private final Origin origin;
     private final StateLines format;
@@ -73,10 +66,6 @@ final class StateFile {
         this.path = path;
         this.origin = origin;
         this.format = format;
-    }
-
-    LineFile file() {
-        return file;
     }
 
     boolean exists() {
@@ -164,10 +153,7 @@ final class StateFile {
         failure = Optional.empty();
     }
 
-    /**
-     * Returns why the last write failed, or why earlier state was lost. A loss is reported until the operator removes
-     * the unreadable file, which was renamed to end in {@code .unread}.
-     */
+    /** Returns the last write error. Otherwise reports lost state until the {@code .unread} file is removed. */
     Optional<String> trouble() {
         return failure.or(() -> Files.exists(unreadPath(), LinkOption.NOFOLLOW_LINKS)
                 ? loss.or(() -> Optional.of("an earlier start could not read " + path + recoveryAdvice()))
@@ -178,9 +164,8 @@ final class StateFile {
         return failure;
     }
 
-    /** Returns the error that made the state file unreadable at startup, if there was one. */
-    Optional<String> loss() {
-        return loss;
+    boolean wasUnreadable() {
+        return loss.isPresent();
     }
 
     private static String reason(Exception failure) {

@@ -8,10 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files in which a node stores state that would override a new configuration. The files need not exist.
- *
- * <p>The file with the node's id is left out on purpose. If it were removed, the id would change, and the peers would
- * report the old id as a dead node.
+ * The files in which a node stores state that would override a new configuration. The files need not exist. The node's
+ * id file is left out, because after its removal the peers would report the old id as a dead node.
  *
  * @param revisions the revision files, in the order in which to remove them. The files that name the running revision
  *     come before the stored revisions, because a node refuses to start if its running revision is missing

@@ -55,24 +55,19 @@ record StateLines(long offset, long started) {
         state.draining().forEach(peer -> lines.add(line("peer", peer)));
         state.inherited().forEach(target -> lines.add(line("inherited", target)));
         state.facts().forEach((key, fact) -> lines.add(fact(key.target(), fact)));
-        state.health()
-                .forEach((target, health) -> lines.add(line(
-                        "health",
-                        target,
-                        health.since() + offset,
-                        upOrDown(health.status() == HealthTrack.Status.HEALTHY),
-                        health.error())));
+        state.health().forEach((target, health) -> {
+            String status = upOrDown(health.status() == HealthTrack.Status.HEALTHY);
+            lines.add(line("health", target, health.since() + offset, status, health.error()));
+        });
         state.backSince().forEach((target, since) -> lines.add(line("recovery", target, since + offset)));
         return lines;
     }
 
     private String drain(Drain drain) {
         Drain.Course course = drain.course();
-        String state = drain.endedAt().isEmpty()
-                ? "draining"
-                : line(
-                        drain instanceof Drain.Completed ? "completed" : "timeout",
-                        drain.endedAt().getAsLong() + offset);
+        OptionalLong endedAt = drain.endedAt();
+        String outcome = drain instanceof Drain.Completed ? "completed" : "timeout";
+        String state = endedAt.isEmpty() ? "draining" : line(outcome, endedAt.getAsLong() + offset);
         return line(course.since() + offset, course.timeout().toMillis(), course.initial(), course.current(), state);
     }
 
@@ -88,27 +83,18 @@ record StateLines(long offset, long started) {
 
     private static String fact(ProxyTarget target, SharedFact fact) {
         return switch (fact) {
-            case SharedFact.Drain drain ->
-                line(
-                        "shared-drain",
-                        target,
-                        stamp(drain.began()),
-                        drain.timeout().toMillis(),
-                        drain.undone().map(StateLines::stamp).orElse(""));
-            case SharedFact.Forced forced ->
-                line(
-                        "shared-forced",
-                        target,
-                        stamp(forced.at()),
-                        forced.healthy().map(StateLines::upOrDown).orElse("auto"));
-            case SharedFact.Circuit circuit ->
-                line(
-                        "shared-circuit",
-                        target,
-                        stamp(circuit.at()),
-                        circuit.epoch(),
-                        circuit.held() ? "held" : circuit.open() ? "open" : "closed",
-                        circuit.why());
+            case SharedFact.Drain(var began, var timeout, var undone) -> {
+                String cancellation = undone.map(StateLines::stamp).orElse("");
+                yield line("shared-drain", target, stamp(began), timeout.toMillis(), cancellation);
+            }
+            case SharedFact.Forced(var healthy, var at) -> {
+                String state = healthy.map(StateLines::upOrDown).orElse("auto");
+                yield line("shared-forced", target, stamp(at), state);
+            }
+            case SharedFact.Circuit(long epoch, boolean open, boolean held, String reason, var at) -> {
+                String state = open ? "open" : "closed";
+                yield line("shared-circuit", target, stamp(at), epoch, held ? "held" : state, reason);
+            }
             case SharedFact.Health _ -> throw new IllegalArgumentException("the cluster's health is not stored");
         };
     }
@@ -134,7 +120,7 @@ record StateLines(long offset, long started) {
 
     /** @throws IllegalArgumentException if the line is malformed */
     void read(String line, StoredState into) {
-        Words words = new Words(line);
+        Words words = new Words(new ArrayDeque<>(List.of(line.split(" ", -1))));
         switch (words.next()) {
             case "drain" -> into.drains().put(words.target(), drain(words));
             case "forced" -> into.forced().put(words.target(), words.isUp());
@@ -216,13 +202,7 @@ record StateLines(long offset, long started) {
         return Math.min(Long.parseLong(words.next()) - offset, started);
     }
 
-    private static final class Words {
-
-        private final Deque<String> left;
-
-        Words(String line) {
-            left = new ArrayDeque<>(List.of(line.split(" ", -1)));
-        }
+    private record Words(Deque<String> left) {
 
         boolean hasNext() {
             return !left.isEmpty();

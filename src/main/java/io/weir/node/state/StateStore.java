@@ -42,10 +42,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * Limits the time spent on writing state files, which is slow with many targets. For example, a write that took
-     * 20 ms is followed by a pause of 200 ms.
-     */
+    /** Writing is slow with many targets, so each write is followed by a pause this many times as long. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -114,19 +111,17 @@ public final class StateStore implements AutoCloseable {
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
         StoredState state = decisions.read();
         state.addAll(observations.read());
-        observations
-                .loss()
-                .ifPresent(_ -> LOG.warn(
-                        "{} cannot be read: all targets are checked again",
-                        observations.file().path()));
+        if (observations.wasUnreadable()) {
+            LOG.warn("{} cannot be read: all targets are checked again", observations.file.path());
+        }
         Set<String> checked = desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))
                 .map(Proxy::name)
                 .collect(Collectors.toSet());
-        inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
+        inherited.ifPresent(
+                image -> new InheritedWeights(image, desired, state, engine.now()).explain(checked, addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // Unless this process took over a running data path, discard the saved "healthy" results. Each target must then
-        // pass a new health check first.
+        // Unless this process took over a running data path, each healthy target must pass a new check first.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -144,6 +139,7 @@ public final class StateStore implements AutoCloseable {
     /** Starts storing each change. Call this after the first configuration has been applied. */
     public void start() {
         isStarted = true;
+        // Not a Scheduler task: close() must neither interrupt a write nor wait forever for a blocked disk.
         Thread.ofPlatform().name("weir-state").daemon().start(() -> Interrupts.await(this::storeChanges));
     }
 
@@ -173,15 +169,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // The order of the writes matters: first "decisions", which holds the drains, then "observations". Just after
-        // an upgrade, the old "observations" file can be the only record of the draining targets. If that file were
-        // overwritten first, a crash between the two writes would lose the drains.
+        // Write the observations last. Just after an upgrade, their old file can be the only record of the drains,
+        // which a crash between the two writes would otherwise lose.
         observations.write(observationsOf(state));
     }
 
-    /**
-     * Returns the observations to store. Caches the result, because it covers all targets and is needed every second.
-     */
+    /** Caches the result, because it covers all targets and is needed every second. */
     private StoredState observationsOf(State state) {
         observed = observed.filter(last -> last.source() == state)
                 .or(() -> Optional.of(new Observed(state, StoredState.observations(state))));
@@ -212,7 +205,7 @@ public final class StateStore implements AutoCloseable {
     public void close() {
         closed.countDown();
         if (!isStarted && !hadHealthFile) {
-            observations.file().remove();
+            observations.file.remove();
         }
         runWithTimeout(this::storeLast);
     }

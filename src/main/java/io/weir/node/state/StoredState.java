@@ -99,10 +99,7 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /**
-     * Returns the state of the targets, for sending to peers. After an upgrade, this node may have guessed that a
-     * target is drained (see {@link InheritedWeights}). Such guessed drains are omitted.
-     */
+    /** Returns the targets' state for the peers, without the drains that {@link InheritedWeights} has guessed. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()
