@@ -5,11 +5,13 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.loop.Engine;
+import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Mode;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.Plural;
 import io.weir.model.Protocol;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Weights;
@@ -45,10 +47,7 @@ public final class ConnectionResets {
     /** How many connections each failed or removed target had at the last check. An increase triggers another reset. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /**
-     * The failed targets that were still getting new connections when {@link #resetFailed} last ran. Weir uses failed
-     * targets as a last resort if no target is healthy.
-     */
+    /** The failed targets that still got new connections at the last check, because no target was healthy. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -64,62 +63,60 @@ public final class ConnectionResets {
     }
 
     private void resetFailed(Snapshot snapshot, State state) {
-        Map<Place, Boolean> serving = new HashMap<>();
         Set<Integer> resetting = new HashSet<>();
         Set<Integer> directReturn = new HashSet<>();
+        Set<Place> serving = new HashSet<>();
         Set<Place> healthy = new HashSet<>();
+        Map<Place, Long> failed = new HashMap<>();
         for (ProxyStatus status : snapshot.proxies()) {
-            if (status.proxy().option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
-                resetting.add(status.number());
-                if (status.proxy().option(ProxyOption.MODE) == Mode.DSR) {
-                    directReturn.add(status.number());
-                }
-                status.allTargets()
-                        .forEach(target -> target.endpoint().ifPresent(endpoint -> {
-                            Place place = new Place(status.number(), target.index());
-                            serving.merge(
-                                    place, !(target.reason() instanceof Weights.Reason.Excluded), Boolean::logicalOr);
-                            if (!state.adjustment(new ProxyTarget(status.proxy().name(), endpoint))
-                                    .hasFailed()) {
-                                healthy.add(place);
-                            }
-                        }));
+            Proxy proxy = status.proxy();
+            if (proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET) {
+                continue;
             }
+            resetting.add(status.number());
+            if (proxy.option(ProxyOption.MODE) == Mode.DSR) {
+                directReturn.add(status.number());
+            }
+            status.allTargets().filter(target -> target.endpoint().isPresent()).forEach(target -> {
+                Place place = new Place(status.number(), target.index());
+                Endpoint endpoint = target.endpoint().orElseThrow();
+                if (state.adjustment(new ProxyTarget(proxy.name(), endpoint)).hasFailed()) {
+                    failed.put(place, 0L);
+                } else {
+                    healthy.add(place);
+                }
+                if (!(target.reason() instanceof Weights.Reason.Excluded)) {
+                    serving.add(place);
+                }
+            });
         }
-        Map<Place, Long> out = resetting.isEmpty()
-                ? new HashMap<>()
-                : active(place -> resetting.contains(place.proxy()) && !healthy.contains(place));
-        serving.keySet().stream()
-                .filter(place -> !healthy.contains(place))
-                .forEach(place -> out.putIfAbsent(place, 0L));
-        // Reset a target's connections when the target first fails. Reset them again whenever their number rises.
-        //
-        // The exception is a failed target that is used as a last resort, because no target is healthy. Its new
-        // connections are left alone at first. They are reset once the target stops being a last resort.
-        Set<Place> due = out.keySet().stream()
-                .filter(place -> !countsAtLastScan.containsKey(place)
-                        || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)
-                                        || lastResorts.contains(place))
-                                && !serving.getOrDefault(place, false))
-                .collect(Collectors.toSet());
-        if (!due.isEmpty()) {
-            reset(due, directReturn);
-            out.putAll(active(due::contains));
+        failed.keySet().removeAll(healthy);
+        if (!resetting.isEmpty()) {
+            countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        countsAtLastScan = out;
-        lastResorts = out.keySet().stream()
-                .filter(place -> serving.getOrDefault(place, false))
-                .collect(Collectors.toSet());
-    }
-
-    private Map<Place, Long> active(Predicate<Place> wanted) {
-        Map<Place, Long> active = new HashMap<>();
-        counts.connections().forEach((place, connections) -> {
-            if (wanted.test(place)) {
-                active.put(place, connections.active());
+        // Reset a target's connections when the target fails, and again whenever their number rises. The new
+        // connections of a last resort are reset only when the target stops being a last resort.
+        Set<Place> due = new HashSet<>();
+        failed.forEach((place, count) -> {
+            Long before = countsAtLastScan.get(place);
+            if (before == null || (!serving.contains(place) && (count > before || lastResorts.contains(place)))) {
+                due.add(place);
             }
         });
-        return active;
+        if (!due.isEmpty()) {
+            reset(due, directReturn);
+            countActive(due::contains, failed);
+        }
+        countsAtLastScan = failed;
+        lastResorts = failed.keySet().stream().filter(serving::contains).collect(Collectors.toSet());
+    }
+
+    private void countActive(Predicate<Place> wanted, Map<Place, Long> into) {
+        counts.connections().forEach((place, connections) -> {
+            if (wanted.test(place)) {
+                into.put(place, connections.active());
+            }
+        });
     }
 
     /**

@@ -52,9 +52,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // A "local fault" means that this host has no route or link to the target. The engine keeps a set of the
-        // targets that are unhealthy because of a local fault. That set is outdated if the cause of the failure has
-        // changed, or if a restart has cleared the set. In both cases, send the failure to the engine again.
+        // The engine tracks the targets to which this host has no route or link ("local faults"). Resend the failure if
+        // that set is outdated, because the cause has changed or a restart has cleared the set.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.checks;
 
+import io.weir.engine.Conditions;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.State;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -31,11 +31,8 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /**
-     * The size above which {@link #down} is cleaned up. The cleanup drops the targets that service discovery has
-     * removed.
-     */
-    private static final int REMEMBERED = 1_024;
+    /** Above this size, {@link #down} drops the targets that service discovery has removed. */
+    private static final int CLEANUP_SIZE = 1_024;
 
     private final Engine engine;
     private final ProcessReaper reaper;
@@ -45,17 +42,16 @@ public final class HealthNotifier {
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**
-     * Creates the notifier. Call this after the first configuration has been applied.
+     * Call this after the first configuration has been applied.
      *
      * @param started when this process started (engine clock). Targets that failed before then are not reported again
      */
     public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
         this.engine = engine;
         this.reaper = reaper;
-        engine.state().conditions().forced().forEach((target, isHealthy) -> markDownIf(target, !isHealthy));
-        engine.state()
-                .conditions()
-                .health()
+        Conditions known = engine.state().conditions();
+        known.forced().forEach((target, isHealthy) -> markDownIf(target, !isHealthy));
+        known.health()
                 .forEach((target, health) -> markDownIf(
                         target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
     }
@@ -75,7 +71,7 @@ public final class HealthNotifier {
         State state = engine.state();
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
-                if (down.size() > REMEMBERED && TargetSource.isUsedBy(status.proxy())) {
+                if (down.size() > CLEANUP_SIZE && TargetSource.isUsedBy(status.proxy())) {
                     Set<ProxyTarget> present = status.proxyTargets().collect(Collectors.toSet());
                     down.removeIf(target -> target.proxy().equals(status.proxy().name()) && !present.contains(target));
                 }
@@ -96,12 +92,12 @@ public final class HealthNotifier {
         Map<String, String> environment = Program.environment(proxy.name(), target.endpoint());
         environment.put("WEIR_STATUS", isDown ? "unhealthy" : "healthy");
         environment.put("WEIR_ERROR", isDown ? state.checks().error(target) : "");
+        List<String> words = state.desired().orElseThrow().settings().commands().get(name);
         try {
-            List<String> words =
-                    state.desired().orElseThrow().settings().commands().get(name);
-            Optional.ofNullable(words == null ? null : Program.run(words, environment, TIMEOUT, reaper))
-                    .filter(outcome -> !outcome.isSuccess())
-                    .ifPresent(outcome -> LOG.warn("command {} for target {}: {}", name, target, outcome.text()));
+            Program.Outcome outcome = words == null ? null : Program.run(words, environment, TIMEOUT, reaper);
+            if (outcome != null && !outcome.isSuccess()) {
+                LOG.warn("command {} for target {}: {}", name, target, outcome.text());
+            }
         } catch (IOException unstarted) {
             LOG.warn("command {} for target {} cannot be started: {}", name, target, unstarted.getMessage());
         }

@@ -6,7 +6,7 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
+import io.weir.model.Destination.Named;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.Heap;
@@ -30,14 +30,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Resolves the host names of the configured targets periodically, and reports their addresses to the engine. */
-final class NameLookups implements AutoCloseable {
+final class NameLookups implements NameWatch.Sink, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameLookups.class);
 
@@ -52,7 +54,7 @@ final class NameLookups implements AutoCloseable {
         this.discovery = discovery;
         this.engine = engine;
         this.resolver = resolver;
-        this.watch = new NameWatch(new EngineReporter(), resolver, dnsCache);
+        this.watch = new NameWatch(this, resolver, dnsCache);
         this.localVersion = resolver.localVersion();
     }
 
@@ -78,16 +80,19 @@ final class NameLookups implements AutoCloseable {
         unresolved
                 .keySet()
                 .removeIf(source -> TargetSource.parse(source).orElseThrow().kind() == TargetSource.Kind.FILE);
-        hosts.keySet().stream()
-                .sorted()
-                .map(host -> watch.firstLookup(host)
-                        .orElseThrow()
-                        .toCompletableFuture()
-                        .join())
-                .forEach(name -> requireAddress(name, unresolved));
-        unresolved.forEach((host, why) -> {
+        for (String host : new TreeSet<>(hosts.keySet())) {
+            NameStatus name =
+                    watch.firstLookup(host).orElseThrow().toCompletableFuture().join();
+            String error = name.lastError().orElse("it was not looked up");
+            if (name.isUnresolved()) {
+                unresolved.put(host, "no address is known for the target " + host + ": " + error);
+            } else if (name.lastError().isPresent()) {
+                LOG.warn("{}: {}; its last addresses are used: {}", host, error, name.addresses());
+            }
+        }
+        unresolved.forEach((host, error) -> {
             if (!required.contains(host)) {
-                LOG.warn("{}; the target is optional, so the node starts and retries the lookup", why);
+                LOG.warn("{}; the target is optional, so the node starts and retries the lookup", error);
             }
         });
         unresolved.keySet().retainAll(required);
@@ -97,24 +102,9 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    private static void requireAddress(NameStatus name, Map<String, String> unresolved) {
-        if (name.isUnresolved()) {
-            unresolved.put(
-                    name.host(),
-                    "no address is known for the target " + name.host() + ": "
-                            + name.lastError().orElse("it was not looked up"));
-        } else {
-            name.lastError()
-                    .ifPresent(why ->
-                            LOG.warn("{}: {}; its last addresses are used: {}", name.host(), why, name.addresses()));
-        }
-    }
-
     /**
-     * Sets the host names of the targets. This class then resolves these names periodically.
-     *
-     * <p>A source route can also contain a host name, to match clients. Such a name is not resolved periodically here.
-     * Its current addresses are only saved in the cache file.
+     * Sets the targets' host names, which are then resolved periodically. The host names in source routes are not
+     * resolved periodically; their current addresses are only saved in the cache file.
      */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
@@ -125,9 +115,8 @@ final class NameLookups implements AutoCloseable {
         Map<String, List<IpAddress>> sources = new HashMap<>();
         proxies.stream().flatMap(status -> status.routes().stream()).forEach(route -> {
             if (route.route().source() instanceof Source.Host host) {
-                sources.put(
-                        host.name(),
-                        route.prefixes().stream().map(Cidr::address).toList());
+                List<Cidr> prefixes = route.prefixes();
+                sources.put(host.name(), prefixes.stream().map(Cidr::address).toList());
             }
         });
         watch.keep(sources);
@@ -138,35 +127,22 @@ final class NameLookups implements AutoCloseable {
         return desired.proxies().stream()
                 .flatMap(Proxy::names)
                 .filter(name -> TargetSource.of(name).isEmpty())
-                .collect(Collectors.toMap(
-                        Destination.Named::host,
-                        Destination.Named::refresh,
-                        (one, other) -> one.compareTo(other) < 0 ? one : other));
+                .collect(Collectors.toMap(Named::host, Named::refresh, BinaryOperator.minBy(Duration::compareTo)));
     }
 
-    private final class EngineReporter implements NameWatch.Sink {
+    @Override
+    public void resolved(NameStatus name) {
+        engine.report(
+                new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));
+        results.tell(name);
+    }
 
-        @Override
-        public void resolved(NameStatus status) {
-            reportAddresses(status);
-            results.tell(status);
-        }
-
-        /**
-         * Reports the last known addresses to the engine, although the lookup has failed. The engine may not have them
-         * yet, because they may come from the cache file, which the engine does not read.
-         */
-        @Override
-        public void failed(NameStatus status) {
-            if (!status.isUnresolved()) {
-                reportAddresses(status);
-            }
-            results.tell(status);
-        }
-
-        private void reportAddresses(NameStatus status) {
-            engine.report(new Event.NamesResolved(
-                    Map.of(status.host(), status.addresses()), Map.of(status.host(), status.former())));
+    @Override
+    public void failed(NameStatus name) {
+        if (name.isUnresolved()) {
+            results.tell(name);
+        } else {
+            resolved(name); // the last known addresses may come from the cache file, which the engine does not read
         }
     }
 
@@ -198,11 +174,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of a host name.
-     *
-     * <p>{@code host} can also be a source for service discovery: SRV records ({@code srv:_pg._tcp.example.com}) or a
-     * target file. In that case the result is empty, because service discovery loads the targets and reports them
-     * directly to the engine.
+     * Returns the addresses of a host name. For SRV records ({@code srv:_pg._tcp.example.com}) or a target file, the
+     * result is empty: service discovery loads those targets and reports them directly to the engine.
      */
     List<IpAddress> resolve(String host) {
         if (TargetSource.parse(host).isPresent()) {
@@ -230,9 +203,7 @@ final class NameLookups implements AutoCloseable {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {
             if (TargetSource.parse(host).isEmpty()
-                    && watch.status(host)
-                            .filter(status -> !status.isUnresolved())
-                            .isEmpty()
+                    && watch.status(host).map(NameStatus::isUnresolved).orElse(true)
                     && watch.kept(host).isEmpty()) {
                 lookups.put(host, resolver.resolve(host));
             }

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -103,7 +104,10 @@ final class TargetChecks implements AutoCloseable {
             updateConfigured(probes, absent, snapshot.proxies());
         }
         seen = snapshot;
-        reportForgotten(results);
+        // Resend the results that the engine no longer has, e.g. after a target was removed and added again.
+        prober.reportAgain(local.keySet().stream()
+                .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
+                .collect(Collectors.toSet()));
         checkReported(results);
     }
 
@@ -152,9 +156,8 @@ final class TargetChecks implements AutoCloseable {
      * SRV records or a file list a target by host name, the check uses that name, for example as its Host header.
      */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings, Observed observed) {
-        Map<ProxyTarget, Probe> probes =
-                // Keep the insertion order, so that the targets of one group are checked at about the same time.
-                new LinkedHashMap<>();
+        // Keep the insertion order, so that the targets of one group are checked at about the same time.
+        Map<ProxyTarget, Probe> probes = new LinkedHashMap<>();
         for (ProxyStatus status : proxies) {
             Proxy proxy = status.proxy();
             if (!proxy.isChecked(settings)) {
@@ -177,10 +180,7 @@ final class TargetChecks implements AutoCloseable {
         return probes;
     }
 
-    /**
-     * Selects the targets that this node checks. A target that is assigned to peers is normally skipped. This node does
-     * check such a target if the target is not known to be healthy, or if a peer reports a failed check.
-     */
+    /** Selects this node's checks. Skips a target assigned to peers if it is healthy and no peer reports a failure. */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
@@ -214,13 +214,6 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Resends the check results that the engine no longer has, e.g. after a target was removed and added again. */
-    private void reportForgotten(CheckResults results) {
-        prober.reportAgain(local.keySet().stream()
-                .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
-                .collect(Collectors.toSet()));
-    }
-
     /** Immediately checks the targets for which a peer has reported a new failure. */
     private void checkReported(CheckResults results) {
         Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
@@ -251,14 +244,12 @@ final class TargetChecks implements AutoCloseable {
         return checkedByPeers.getOrDefault(target, Set.of());
     }
 
+    /** Checks a target now. If the target is assigned to peers, the result does not change its status. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
-        return prober.checkNow(target).or(() -> checkOnce(target));
-    }
-
-    /** Runs a single check of a target that is assigned to peers. The result does not change the target's status. */
-    private Optional<CompletionStage<CheckResult>> checkOnce(ProxyTarget target) {
-        return Optional.ofNullable(configured.get(target))
-                .map(probe -> checks.start(probe).minimalCompletionStage());
+        return prober.checkNow(target)
+                .or(() -> Optional.ofNullable(configured.get(target))
+                        .map(checks::start)
+                        .map(CompletableFuture::minimalCompletionStage));
     }
 
     @Override
@@ -271,7 +262,7 @@ final class TargetChecks implements AutoCloseable {
      * Finds health checks that connect to one of this node's own listeners. Packets from this host to its own VIP bypass
      * the data path, so such a check never reaches the listener's targets.
      */
-    public static final class OwnListeners {
+    static final class OwnListeners {
 
         private final Map<IpAddress, List<Proxy>> proxies = new HashMap<>();
 
@@ -279,10 +270,9 @@ final class TargetChecks implements AutoCloseable {
             for (ProxyStatus status : statuses) {
                 Proxy proxy = status.proxy();
                 if (proxy.listen().protocols().contains(Protocol.TCP)) {
-                    proxy.listen()
-                            .addresses()
-                            .forEach(vip -> proxies.computeIfAbsent(vip, _ -> new ArrayList<>())
-                                    .add(proxy));
+                    for (IpAddress vip : proxy.listen().addresses()) {
+                        proxies.computeIfAbsent(vip, _ -> new ArrayList<>()).add(proxy);
+                    }
                 }
             }
         }

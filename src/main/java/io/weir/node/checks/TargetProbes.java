@@ -54,9 +54,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile boolean hasFirstResults;
 
     /**
-     * The targets of all proxies that use service discovery, recorded at startup. A starting node waits for the first
-     * health checks of these targets. It does not wait for targets that are discovered later. Otherwise a steady stream
-     * of new targets could keep the node from ever becoming ready.
+     * The targets that proxies with service discovery had at startup. The node does not wait for the first checks of
+     * later targets, because a steady stream of new targets could keep it from becoming ready.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 

@@ -3,6 +3,7 @@ package io.weir.node.cloud;
 
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
+import io.weir.model.Settings;
 import io.weir.node.cloud.HookSchedule.Call;
 import io.weir.node.host.RoutedAddresses;
 import io.weir.probe.ProcessReaper;
@@ -10,14 +11,13 @@ import io.weir.probe.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,16 +38,10 @@ public final class AddressHook {
     private volatile Optional<String> failure = Optional.empty();
 
     /** The hook command from {@code :commands}, and the IP addresses that the command must move to this host. */
-    private record Job(String name, List<String> command, List<String> addresses) {
+    private record Job(String name, List<String> command, List<IpAddress> addresses) {
 
-        List<String> words(Call call) {
-            return Stream.of(command, List.of(call.word()), addresses)
-                    .flatMap(List::stream)
-                    .toList();
-        }
-
-        String addressesText() {
-            return String.join(" ", addresses);
+        List<String> addressTexts() {
+            return addresses.stream().map(IpAddress::toString).toList();
         }
     }
 
@@ -86,34 +80,31 @@ public final class AddressHook {
             return;
         }
         Job job = wanted.get();
+        String addresses = String.join(" ", job.addressTexts());
         if (call.get() == Call.TAKE) {
-            LOG.info("address hook {}: take {}", job.name(), job.addressesText());
+            LOG.info("address hook {}: take {}", job.name(), addresses);
         }
         boolean verifiesTake = schedule.verifiesTake();
         boolean isSuccess = run(job, call.get());
         if (isSuccess && verifiesTake) {
-            onMoved.accept(job.addresses().stream().map(IpAddress::parse).collect(Collectors.toUnmodifiableSet()));
+            onMoved.accept(Set.copyOf(job.addresses()));
         }
-        routed.write(isSuccess && call.get() == Call.STATUS ? job.addresses() : List.of());
+        routed.write(isSuccess && call.get() == Call.STATUS ? job.addressTexts() : List.of());
         // The message omits the command's arguments, because they may be secret.
         failure = schedule.failure()
-                .map(why -> "the address hook " + job.name() + " cannot confirm that the network routes "
-                        + job.addressesText() + " to this host: " + why
+                .map(error -> "the address hook " + job.name() + " cannot confirm that the network routes "
+                        + addresses + " to this host: " + error
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
     }
 
     private Optional<Job> wanted() {
-        return configuration
-                .get()
-                .flatMap(desired -> desired.settings()
-                        .addressHook()
-                        .map(name -> new Job(
-                                name,
-                                desired.settings().commands().getOrDefault(name, List.of()),
-                                owned.of(desired).stream()
-                                        .map(IpAddress::toString)
-                                        .toList())))
-                .filter(job -> !job.addresses().isEmpty());
+        return configuration.get().flatMap(this::job).filter(job -> !job.addresses.isEmpty());
+    }
+
+    private Optional<Job> job(Desired desired) {
+        Settings settings = desired.settings();
+        return settings.addressHook()
+                .map(name -> new Job(name, settings.commands().getOrDefault(name, List.of()), owned.of(desired)));
     }
 
     /**
@@ -123,8 +114,11 @@ public final class AddressHook {
      * compete with the new master for the address. The program's child processes are killed before this method returns.
      */
     private boolean run(Job job, Call call) throws InterruptedException {
+        List<String> words = new ArrayList<>(job.command());
+        words.add(call.word());
+        words.addAll(job.addressTexts());
         try (ProcessReaper reaper = new ProcessReaper()) {
-            Program.Outcome outcome = Program.run(job.words(call), Map.of(), TIMEOUT, reaper, () -> !isWanted(job));
+            Program.Outcome outcome = Program.run(words, Map.of(), TIMEOUT, reaper, () -> !isWanted(job));
             if (outcome.exitCode().isPresent()) {
                 schedule.ended(Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess()), now());
             } else if (isWanted(job)) {
@@ -138,8 +132,7 @@ public final class AddressHook {
     }
 
     private boolean isWanted(Job job) {
-        return wanted().filter(now ->
-                        now.command().equals(job.command()) && now.addresses().containsAll(job.addresses()))
+        return wanted().filter(now -> now.command.equals(job.command) && now.addresses.containsAll(job.addresses))
                 .isPresent();
     }
 

@@ -60,10 +60,7 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /**
-     * Returns the hook's current error. Before this node has called {@code take}, the addresses may well be routed
-     * elsewhere. So a negative answer from {@code status} does not count as an error until then.
-     */
+    /** Returns the hook's error. A negative {@code status} is not an error until {@code take} has been called. */
     Optional<String> failure() {
         return failure;
     }
@@ -79,7 +76,7 @@ final class HookSchedule {
             takes++;
             boolean verifiesSoon = takes == 1 || (hasTakeFailed && error.isEmpty());
             hasTakeFailed = error.isPresent();
-            error.ifPresent(why -> failure = Optional.of("'take' fails (" + why + ")"));
+            error.ifPresent(reason -> failure = Optional.of("'take' fails (" + reason + ")"));
             next = Call.STATUS;
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
@@ -96,15 +93,12 @@ final class HookSchedule {
         }
     }
 
-    /**
-     * Records that a call of the hook ended without an exit code. For {@code status}, this always counts as an error,
-     * because the call did not reveal where the addresses are routed.
-     */
-    void unanswered(String why, long now) {
+    /** Records a call without an exit code. Such a {@code status} is always an error, as the routing stays unknown. */
+    void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
-            failure = Optional.of("'status' fails (" + why + ")");
+            failure = Optional.of("'status' fails (" + reason + ")");
         }
-        ended(Optional.of(why), now);
+        ended(Optional.of(reason), now);
     }
 
     private long nextPause() {

@@ -34,10 +34,7 @@ public final class MasterAddresses {
     private final Supplier<Set<String>> nodes;
     private final long started;
 
-    /**
-     * Whether a VRRP daemon was ever seen on this host. If so, this node is assumed to have a peer, even after the
-     * daemon stops.
-     */
+    /** Whether a VRRP daemon was ever seen. If so, this node is assumed to have a peer even after the daemon stops. */
     private boolean hasSeenVrrp;
 
     /**
@@ -71,9 +68,7 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // Count the VRRP instances in which this node is the master. A role that was reported before this process
-        // started may be stale, because keepalived may have been killed since. Trust such a role only if keepalived is
-        // running now.
+        // Trust a role from before this process started only if keepalived runs now: it may have been killed since.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

@@ -64,8 +64,7 @@ final class ConnectionPages {
     }
 
     Page page(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        // A Listing buffers the sorted keys of the next connections. Most callers want only the first page, so the
-        // first page gets a small buffer. Later pages get a large buffer.
+        // Most callers want only the first page, so only later pages get a large buffer of keys.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;

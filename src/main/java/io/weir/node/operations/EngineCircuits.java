@@ -3,6 +3,7 @@ package io.weir.node.operations;
 import io.weir.api.CircuitReport;
 import io.weir.api.Circuits;
 import io.weir.engine.CircuitStatus;
+import io.weir.engine.Conditions;
 import io.weir.engine.Notice.CircuitNotice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -13,36 +14,30 @@ import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.Subscription;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 record EngineCircuits(Engine engine, Commands commands) implements Circuits {
 
     @Override
     public List<CircuitReport> list() {
         Snapshot snapshot = engine.snapshot();
-        return snapshot.proxies().stream()
-                .flatMap(proxy -> reports(proxy, snapshot))
-                .toList();
-    }
-
-    private Stream<CircuitReport> reports(ProxyStatus proxy, Snapshot snapshot) {
         Settings settings = snapshot.settings().orElse(Settings.DEFAULT);
-        boolean enabled = proxy.proxy().circuitBreaker(settings).enabled();
-        return proxy.proxyTargets()
-                .map(target -> report(target, enabled, snapshot.conditions().circuit(target)));
+        Conditions conditions = snapshot.conditions();
+        List<CircuitReport> reports = new ArrayList<>();
+        for (ProxyStatus proxy : snapshot.proxies()) {
+            boolean enabled = proxy.proxy().circuitBreaker(settings).enabled();
+            proxy.proxyTargets().forEach(target -> reports.add(report(target, enabled, conditions.circuit(target))));
+        }
+        return List.copyOf(reports);
     }
 
     private CircuitReport report(ProxyTarget target, boolean enabled, CircuitStatus status) {
+        Optional<Instant> since = commands.instant(status.since());
         return new CircuitReport(
-                target,
-                enabled,
-                status.state(),
-                status.errorRate(),
-                status.why(),
-                commands.instant(status.since()),
-                status.isHeld());
+                target, enabled, status.state(), status.errorRate(), status.why(), since, status.isHeld());
     }
 
     @Override

@@ -33,9 +33,8 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         Snapshot begun =
                 commands.executeAndStore(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
-        of(target, begun)
-                .filter(status ->
-                        proxy.isEmpty() || proxy.get().equals(status.target().proxy()))
+        drainsOf(target, begun)
+                .filter(status -> proxy.map(status.target().proxy()::equals).orElse(true))
                 .forEach(status -> drains.put(status.target(), status));
         CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
         Thread.ofVirtual().name("drain of " + target).start(() -> awaitEnd(drains, begun, ended));
@@ -48,8 +47,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     }
 
     private void awaitEnd(
-            Map<ProxyTarget, DrainStatus> drains, Snapshot begun, CompletableFuture<List<DrainReport>> ended) {
-        Snapshot snapshot = begun;
+            Map<ProxyTarget, DrainStatus> drains, Snapshot snapshot, CompletableFuture<List<DrainReport>> ended) {
         try {
             while (true) {
                 Conditions conditions = snapshot.conditions();
@@ -84,7 +82,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         long deadline = System.nanoTime() + timeout.toNanos();
         Snapshot snapshot = engine.snapshot();
         try {
-            while (of(target, snapshot).anyMatch(EngineDrains::isUnderWay) && !engine.isClosed()) {
+            while (drainsOf(target, snapshot).anyMatch(EngineDrains::isUnderWay) && !engine.isClosed()) {
                 Duration left = Duration.ofNanos(deadline - System.nanoTime());
                 if (left.isNegative()) {
                     break;
@@ -95,7 +93,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
             Thread.currentThread().interrupt();
             throw new InterruptedWaitException("interrupted while waiting for the drain to end", interrupted);
         }
-        return reports(of(target, snapshot));
+        return reports(drainsOf(target, snapshot));
     }
 
     @Override
@@ -105,7 +103,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
 
     @Override
     public List<DrainReport> find(Endpoint target) {
-        return reports(of(target, engine.snapshot()));
+        return reports(drainsOf(target, engine.snapshot()));
     }
 
     @Override
@@ -118,7 +116,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return engine.subscribe(capacity, DrainNotice.class);
     }
 
-    private static Stream<DrainStatus> of(Endpoint target, Snapshot snapshot) {
+    private static Stream<DrainStatus> drainsOf(Endpoint target, Snapshot snapshot) {
         return statuses(snapshot.conditions())
                 .filter(status -> status.target().endpoint().equals(target));
     }

@@ -2,6 +2,7 @@ package io.weir.node.operations;
 
 import io.weir.api.Health;
 import io.weir.api.TargetHealth;
+import io.weir.engine.HealthStatus;
 import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
@@ -56,11 +57,12 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
     }
 
     private TargetHealth report(ProxyTarget target, Snapshot snapshot, Optional<HealthProber.Standing> checks) {
-        var health = Optional.ofNullable(snapshot.conditions().health().get(target));
+        Optional<HealthStatus> health =
+                Optional.ofNullable(snapshot.conditions().health().get(target));
         return new TargetHealth(
                 target,
-                health.map(known -> known.status()).orElse(HealthTrack.Status.UNKNOWN),
-                health.map(known -> known.error()).orElse(""),
+                health.map(HealthStatus::status).orElse(HealthTrack.Status.UNKNOWN),
+                health.map(HealthStatus::error).orElse(""),
                 health.map(known -> commands.instant(known.since())),
                 Optional.ofNullable(snapshot.conditions().forced().get(target)),
                 checks,
@@ -88,8 +90,8 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
                 .orElseThrow(() -> unknown(proxy, target, " that is checked"));
     }
 
-    private static RefusedException unknown(String proxy, Endpoint target, String what) {
-        return new RefusedException(Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target + what);
+    private static RefusedException unknown(String proxy, Endpoint target, String suffix) {
+        return new RefusedException(Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target + suffix);
     }
 
     @Override

@@ -33,6 +33,7 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Subscription;
+import io.weir.model.Target;
 import io.weir.probe.NameStatus;
 import java.util.HashMap;
 import java.util.List;
@@ -62,11 +63,7 @@ public class EngineOperations implements Operations {
         this(other.engine, other.probes, other.commands.store());
     }
 
-    /**
-     * Returns the configuration that {@link #replace} would produce, without changing anything.
-     *
-     * @throws RefusedException if the configuration conflicts with the current state
-     */
+    /** Returns the configuration that {@link #replace} would produce, or throws its refusal. Changes nothing. */
     public Desired trial(Desired desired) {
         return outcome(resolve(names(desired)), new Event.Replace(desired));
     }
@@ -97,11 +94,7 @@ public class EngineOperations implements Operations {
         submit(resolve(hosts), command);
     }
 
-    /**
-     * Executes a change of proxies, routes or rate limits.
-     *
-     * @param names the DNS results for the host names in the command. The engine has already received them
-     */
+    /** Changes proxies, routes or rate limits. The engine already has {@code names}, the command's DNS results. */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);
     }
@@ -265,11 +258,8 @@ public class EngineOperations implements Operations {
 
             @Override
             public List<NameStatus> of(String proxy) {
-                Set<String> hosts = require(proxy)
-                        .proxy()
-                        .names()
-                        .map(Destination.Named::host)
-                        .collect(Collectors.toSet());
+                Stream<Destination.Named> names = require(proxy).proxy().names();
+                Set<String> hosts = names.map(Destination.Named::host).collect(Collectors.toSet());
                 return list().stream()
                         .filter(name -> hosts.contains(name.host()))
                         .toList();
@@ -299,8 +289,7 @@ public class EngineOperations implements Operations {
         return new RateLimiting() {
             @Override
             public RateLimits current() {
-                return engine.snapshot()
-                        .settings()
+                return status().settings()
                         .map(settings -> settings.control().rateLimits())
                         .orElse(RateLimits.NONE);
             }
@@ -346,12 +335,9 @@ public class EngineOperations implements Operations {
     private Event.NamesResolved resolve(Stream<String> hosts) {
         Map<String, CompletableFuture<List<IpAddress>>> answers = new HashMap<>();
         hosts.forEach(host -> answers.computeIfAbsent(
-                host,
-                name -> CompletableFuture.supplyAsync(
-                        () -> List.copyOf(probes.resolve(name)),
-                        task -> Thread.ofVirtual().start(task))));
+                host, _ -> CompletableFuture.supplyAsync(() -> probes.resolve(host), Thread::startVirtualThread)));
         Map<String, List<IpAddress>> addresses = new HashMap<>();
-        answers.forEach((host, answer) -> addresses.put(host, answer.join()));
+        answers.forEach((host, answer) -> addresses.put(host, List.copyOf(answer.join())));
         addresses.values().removeIf(List::isEmpty);
         Event.NamesResolved names = new Event.NamesResolved(addresses);
         if (!addresses.isEmpty()) {
@@ -366,9 +352,8 @@ public class EngineOperations implements Operations {
 
     private static Stream<String> names(Group group) {
         return group.targets().stream()
-                .flatMap(target -> target.destination() instanceof Destination.Named named
-                        ? Stream.of(named.host())
-                        : Stream.of());
+                .map(Target::destination)
+                .flatMap(to -> to instanceof Destination.Named named ? Stream.of(named.host()) : Stream.of());
     }
 
     private static Stream<String> sourceName(SourceRoute route) {

@@ -91,11 +91,11 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             if (!status.sniRoutes().isEmpty()) {
+                Map<HelloOutcome, Long> ofProxy = counted.getOrDefault(status.number(), Map.of());
                 Map<HelloOutcome, Long> outcomes = new EnumMap<>(HelloOutcome.class);
                 for (HelloOutcome outcome : HelloOutcome.values()) {
-                    outcomes.put(outcome, 0L);
+                    outcomes.put(outcome, ofProxy.getOrDefault(outcome, 0L));
                 }
-                outcomes.putAll(counted.getOrDefault(status.number(), Map.of()));
                 named.put(status.proxy().name(), Collections.unmodifiableMap(outcomes));
             }
         }

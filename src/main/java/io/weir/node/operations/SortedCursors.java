@@ -49,11 +49,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors that use memory. It includes those that were taken. */
     private int stored;
 
-    /**
-     * The upper limit for new cursors; empty until the capacity is first reached. Each time the capacity is reached,
-     * the second half of the sorted cursors is dropped. The last remaining cursor becomes the limit. From then on,
-     * {@link #add} drops cursors that sort after the limit, so that the result has no gaps.
-     */
+    /** The largest cursor kept when the capacity was last reached. Larger new cursors are dropped, to avoid gaps. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**
@@ -82,7 +78,7 @@ final class SortedCursors implements AutoCloseable {
 
     void add(Cursor cursor) {
         if (size == capacity) {
-            dropLargerHalf();
+            bound = Optional.of(keepSmallest(capacity / 2));
         }
         if (mayKeep(cursor)) {
             append(cursor);
@@ -98,15 +94,7 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    private void dropLargerHalf() {
-        bound = Optional.of(keepSmallest(capacity / 2));
-    }
-
-    /**
-     * Copies the smallest cursors to new memory, frees the old memory, and returns the largest cursor that was kept.
-     *
-     * @param count the number of cursors to keep; at least 1
-     */
+    /** Moves the smallest cursors (at least 1) to new memory, frees the old memory, and returns the largest kept. */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;

@@ -7,6 +7,8 @@ import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot;
 import io.weir.flow.persistence.PersistenceEntry;
 import io.weir.flow.persistence.PersistenceTable;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
 import io.weir.stats.Connections.Entry;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Lists and clears the session persistence table. Entries of removed proxies are skipped, and expire later. */
@@ -42,13 +45,11 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
     private List<PersistenceEntry> select(Filter filter, Map<Integer, String> groups) {
         List<PersistenceEntry> selected = new ArrayList<>();
         table.sweep((entry, _) -> {
+            Optional<IpAddress> server = entry.server().map(Endpoint::address);
             if (groups.containsKey(entry.key().group())
                     && filter.client().map(entry.key().client()::contains).orElse(true)
-                    && entry.server()
-                            .filter(server -> filter.server()
-                                    .map(server.address()::equals)
-                                    .orElse(true))
-                            .isPresent()) {
+                    && server.isPresent()
+                    && (filter.server().isEmpty() || filter.server().equals(server))) {
                 selected.add(entry);
             }
         });
@@ -61,11 +62,13 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
                 .map(name -> List.of(snapshot.get().proxy(name).orElseThrow(() -> RefusedException.unknownProxy(name))))
                 .orElse(snapshot.get().proxies());
         Map<Integer, String> groups = new HashMap<>();
-        proxies.stream()
-                .map(Snapshot.ProxyStatus::proxy)
-                .forEach(proxy -> proxy.option(ProxyOption.STORED_PERSISTENCE)
-                        .ifPresent(stored -> groups.put(
-                                stored.groupNumber(proxy.name()), stored.group().orElse(proxy.name()))));
+        for (Snapshot.ProxyStatus status : proxies) {
+            String name = status.proxy().name();
+            status.proxy()
+                    .option(ProxyOption.STORED_PERSISTENCE)
+                    .ifPresent(stored ->
+                            groups.put(stored.groupNumber(name), stored.group().orElse(name)));
+        }
         if (groups.isEmpty() && filter.proxy().isPresent()) {
             throw new RefusedException(
                     Reason.NOT_NOW,

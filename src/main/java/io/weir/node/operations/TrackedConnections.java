@@ -16,10 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/**
- * The connections in the flow table. Listings and totals omit stale flows, meaning flows that have exceeded their idle
- * timeout. {@link #end} applies to stale flows too.
- */
+/** The connections in the flow table. Listings and totals omit flows past their idle timeout; {@link #end} does not. */
 public final class TrackedConnections implements Connections {
 
     /** The number of flows that are ended in one call to the data path. */
@@ -47,7 +44,7 @@ public final class TrackedConnections implements Connections {
     public Totals totals(ConnectionFilter filter) {
         Map<Flow.State, Long> states = new EnumMap<>(Flow.State.class);
         long[] traffic = new long[4];
-        each(filter, (entry, silent) -> {
+        forEachMatch(filter, (entry, silent) -> {
             if (silent) {
                 return;
             }
@@ -59,17 +56,15 @@ public final class TrackedConnections implements Connections {
                 traffic[3] += totals.bytesToClient();
             });
         });
-        return new Totals(
-                states.values().stream().mapToLong(Long::longValue).sum(),
-                states,
-                new Flow.Totals(traffic[0], traffic[1], traffic[2], traffic[3]));
+        long count = states.values().stream().mapToLong(Long::longValue).sum();
+        return new Totals(count, states, new Flow.Totals(traffic[0], traffic[1], traffic[2], traffic[3]));
     }
 
     @Override
     public long end(ConnectionFilter filter) {
         List<Flow> batch = new ArrayList<>();
         long[] ended = {0};
-        each(filter, (entry, silent) -> {
+        forEachMatch(filter, (entry, silent) -> {
             batch.add(entry.flow());
             ended[0]++;
             if (batch.size() == BATCH) {
@@ -81,7 +76,7 @@ public final class TrackedConnections implements Connections {
         return ended[0];
     }
 
-    private void each(ConnectionFilter filter, BiConsumer<Entry, Boolean> visitor) {
+    private void forEachMatch(ConnectionFilter filter, BiConsumer<Entry, Boolean> visitor) {
         flows.walk(tracked -> {
             Entry entry = new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
             if (filter.matches(entry)) {

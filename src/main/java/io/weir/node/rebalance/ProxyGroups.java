@@ -39,16 +39,10 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /**
-     * The proxy's target pools. The key of a pool maps each target to its effective weight, so groups with the same
-     * targets and weights share a pool.
-     */
+    /** The pools, by their targets' effective weights. Groups with the same targets and weights share a pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
-    /**
-     * The groups with session persistence. A rebalance skips them: after its connection is reset, a client would just
-     * reconnect to the same target.
-     */
+    /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */
     final List<GroupName> persistent = new ArrayList<>();
 
     private final ProxyStatus status;
@@ -56,8 +50,7 @@ final class ProxyGroups {
     private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
-    // The proxy's groups of targets: the default group, and the groups of its routes. Within each group, a target is
-    // looked up by the index that identifies it in the data path.
+    // Each group maps a target's index in the data path to its pool member.
     private final Map<Integer, Member> defaultGroup;
     private final Map<Cidr, Map<Integer, Member>> bySource = new HashMap<>();
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();
@@ -73,17 +66,14 @@ final class ProxyGroups {
                 add(new GroupName(proxy.name(), Optional.empty()), proxy.defaultGroup(), proxy.sessionPersistence());
         for (var routed : status.routes()) {
             SourceRoute route = routed.route();
-            var group = add(
-                    new GroupName(proxy.name(), Optional.of(route.source())),
-                    route.group(),
-                    route.sessionPersistence());
+            GroupName name = new GroupName(proxy.name(), Optional.of(route.source()));
+            var group = add(name, route.group(), route.sessionPersistence());
             routed.prefixes().forEach(prefix -> bySource.putIfAbsent(prefix, group));
             routed.prefixes().forEach(prefix -> prefixLengths.add(prefix.prefixLength()));
         }
         for (SniRoute route : proxy.sniRoutes()) {
-            byServerName.put(
-                    route.hostname(),
-                    add(GroupName.of(proxy.name(), route), route.group(), route.sessionPersistence()));
+            GroupName name = GroupName.of(proxy.name(), route);
+            byServerName.put(route.hostname(), add(name, route.group(), route.sessionPersistence()));
         }
     }
 
@@ -132,10 +122,7 @@ final class ProxyGroups {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }
 
-    /**
-     * Returns a message if any target has a temporary weight. The message names the first such target. A weight is
-     * temporary during slow start, while the target's circuit breaker is half-open, and while all targets are failing.
-     */
+    /** Describes the first temporary weight: in slow start, with a half-open circuit, or while all targets fail. */
     Optional<String> temporaryWeight() {
         return status.allTargets()
                 .filter(target -> target.reason() instanceof Reason.Recovering
@@ -182,10 +169,8 @@ final class ProxyGroups {
     }
 
     /**
-     * Selects the group as the data path does: by server name, else by the longest source prefix, else the default.
-     *
-     * <p>The SNI route of a connection that was taken over from a peer is unknown, so the connection is treated as if
-     * no server name had matched.
+     * Selects the group as the data path does: by server name, else by the longest source prefix, else the default. A
+     * connection taken over from a peer has no known SNI route, and is treated as if no server name had matched.
      */
     private Map<Integer, Member> groupOf(Flow flow) {
         if (flow.sniRoute().isPresent()) {

@@ -22,10 +22,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
-    /**
-     * Sets temporary weights that send new connections to the underloaded targets. Waits until the data path uses these
-     * weights. Returns an error message on failure.
-     */
+    /** Sets weights that prefer the underloaded targets, and waits until the data path has them. Returns any error. */
     Optional<String> update() {
         pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
         return install(new Steering(pools.stream()
@@ -33,10 +30,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
     }
 
-    /**
-     * Restores the proxy's normal weights. If that fails, returns an error message, and the temporary weights may still
-     * be in use.
-     */
+    /** Restores the normal weights. Returns any error, after which the temporary weights may still be in use. */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
@@ -48,10 +42,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return error;
     }
 
-    /**
-     * Waits before a retry, until the engine publishes its next state. By then, the engine may have freed an old lookup
-     * table, which makes room for a new one. Returns false if the deadline has passed.
-     */
+    /** Waits for the engine's next state, which may have freed a lookup table. Returns false after the deadline. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()
@@ -74,10 +65,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return engine.state().steering().getOrDefault(proxy, Steering.NONE);
     }
 
-    /**
-     * Describes whether the rebalance sends new connections to this target or away from it. Returns empty if the target
-     * has its normal weight. Thread-safe.
-     */
+    /** Describes how a target's new connections are steered; empty if it has its normal weight. Thread-safe. */
     Optional<String> describe(GroupName group, Endpoint target) {
         return pools.stream()
                 .filter(pool -> pool.names.contains(group) && pool.weights.containsKey(target))

@@ -31,10 +31,7 @@ final class Rebalance implements RunningRebalance {
 
     private static final Logger LOG = LoggerFactory.getLogger(Rebalance.class);
 
-    /**
-     * How long to wait for clients to reconnect after the rebalance last reset a connection. During this time, new
-     * connections still go to the underloaded targets.
-     */
+    /** How long steering continues after the last reset, so that the clients can reconnect. */
     private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     final ProxySteering steering;
@@ -96,11 +93,8 @@ final class Rebalance implements RunningRebalance {
             return result.get();
         }
         if (lastStepMs.isEmpty()) {
-            LOG.info(
-                    "rebalance of {}: resetting up to {}, {} per second",
-                    name,
-                    Plural.of(planned(), "connection"),
-                    rate);
+            String limit = Plural.of(planned(), "connection");
+            LOG.info("rebalance of {}: resetting up to {}, {} per second", name, limit, rate);
             lastResetMs = nowMs;
         }
         credit = Math.min(rate, credit + rate * (nowMs - lastStepMs.orElse(nowMs)) / 1000.0);
@@ -129,7 +123,7 @@ final class Rebalance implements RunningRebalance {
         }
         String message = left > 0 ? progress() : "waiting for the clients to reconnect";
         return new RebalanceView(
-                name, RebalanceStatus.RUNNING, message, planned(), reset(), List.of(), List.of(), clients);
+                name, RebalanceStatus.RUNNING, message, planned(), resetCount(), List.of(), List.of(), clients);
     }
 
     /** Resets the {@code counts[i]} longest-idle connections of each member i. Returns the affected clients. */
@@ -153,23 +147,21 @@ final class Rebalance implements RunningRebalance {
             return end(RebalanceStatus.BALANCED, "the connections are balanced");
         }
         int absent = unbalanced.stream().mapToInt(TargetPool::absent).sum();
-        return end(
-                RebalanceStatus.INCOMPLETE,
-                "the shares were not reached: "
-                        + (absent > 0
-                                ? Plural.of(absent, "client") + " did not reconnect to this node in time"
-                                : "that needs more resets than planned, so run the command again"));
+        String cause = absent > 0
+                ? Plural.of(absent, "client") + " did not reconnect to this node in time"
+                : "that needs more resets than planned, so run the command again";
+        return end(RebalanceStatus.INCOMPLETE, "the shares were not reached: " + cause);
     }
 
     @Override
-    public synchronized RebalanceView stop(String why) {
-        return result.orElseGet(() -> end(RebalanceStatus.STOPPED, "stopped, because " + why));
+    public synchronized RebalanceView stop(String reason) {
+        return result.orElseGet(() -> end(RebalanceStatus.STOPPED, "stopped, because " + reason));
     }
 
     private RebalanceView end(RebalanceStatus status, String outcome) {
         Optional<String> error = steering.remove();
         String message = progress() + "; " + outcome
-                + error.map(why -> "; new connections may still be steered: " + why)
+                + error.map(reason -> "; new connections may still be steered: " + reason)
                         .orElse("");
         result = Optional.of(summary(error.isPresent() ? RebalanceStatus.STOPPED : status, message));
         onEnd.run();
@@ -184,18 +176,18 @@ final class Rebalance implements RunningRebalance {
     private RebalanceView summary(RebalanceStatus status, String message) {
         List<RebalanceTargetView> targets =
                 groups.pools.values().stream().flatMap(TargetPool::views).toList();
-        return new RebalanceView(name, status, message, planned(), reset(), targets, notes, List.of());
+        return new RebalanceView(name, status, message, planned(), resetCount(), targets, notes, List.of());
     }
 
     private String progress() {
-        return "reset " + reset() + " of " + Plural.of(planned(), "connection");
+        return "reset " + resetCount() + " of " + Plural.of(planned(), "connection");
     }
 
     private int planned() {
         return members.stream().mapToInt(member -> member.planned).sum();
     }
 
-    private int reset() {
+    private int resetCount() {
         return members.stream().mapToInt(member -> member.reset).sum();
     }
 }

@@ -25,11 +25,7 @@ import java.util.function.Supplier;
 /** Decides whether a proxy can be rebalanced, and allows one {@link Rebalance} per proxy at a time. Thread-safe. */
 public final class Rebalancer implements Rebalances, AutoCloseable {
 
-    /**
-     * The node's role in its cluster. A rebalance stops when this changes, because connections then move between nodes.
-     *
-     * @param members the number of nodes in the cluster
-     */
+    /** The node's role and its cluster's size. A change stops a rebalance, because connections move between nodes. */
     public record NodeRole(Map<String, VipRole> vips, boolean isStandby, int members) {
 
         boolean isPassive() {
@@ -37,7 +33,6 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
         }
     }
 
-    /** The parts of the node that a rebalance uses. */
     public record NodeParts(
             Engine engine, TrackedFlows flows, TargetLoads loads, DataPathCounts counts, Supplier<NodeRole> role) {}
 
@@ -65,9 +60,9 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
         ProxyStatus status =
                 node.engine().snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
         ProxyGroups groups = new ProxyGroups(status, node.engine().state(), node.loads());
-        obstacle(groups).ifPresent(why -> {
+        obstacle(groups).ifPresent(reason -> {
             throw new RefusedException(
-                    RefusedException.Reason.NOT_NOW, "cannot rebalance proxy '" + proxy + "': " + why);
+                    RefusedException.Reason.NOT_NOW, "cannot rebalance proxy '" + proxy + "': " + reason);
         });
         return new Rebalance(node, groups, notes(groups), rate, maxResets, () -> running.remove(proxy));
     }

@@ -16,18 +16,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Compares the node with its state at the start of a rebalance, to find a reason to stop early. */
-final class StopConditions {
-
-    private final NodeParts node;
-    private final ProxyGroups groups;
-    private final NodeRole role;
-    private final Set<Failures> failuresAtStart;
+record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Failures> failuresAtStart) {
 
     StopConditions(NodeParts node, ProxyGroups groups) {
-        this.node = node;
-        this.groups = groups;
-        this.role = node.role().get();
-        this.failuresAtStart = Set.copyOf(node.counts().failures());
+        this(node, groups, node.role().get(), Set.copyOf(node.counts().failures()));
     }
 
     Optional<String> reason() {
@@ -44,9 +36,7 @@ final class StopConditions {
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // Two checks are needed to detect a failed target. hasSameTargets() detects that the target has lost its
-        // weight. But if all targets fail at once, they keep their weights as a last resort, and only temporaryWeight()
-        // detects the failure.
+        // If all targets fail at once, they keep their weights as a last resort. Only temporaryWeight() detects that.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -57,12 +47,9 @@ final class StopConditions {
     }
 
     /**
-     * Detects failed connections to the targets that the rebalance prefers for new connections. Health checks are not
-     * enough, because they may be slow or not configured.
-     *
-     * <p>There are two limitations. If a target silently drops connections, detection may take until
-     * {@code :syn-timeout-sec} has passed. In direct server return, neither dropped nor refused connections are
-     * detected.
+     * Detects failed connections to the preferred targets, because health checks may be slow or not configured. A
+     * silently dropped connection may take {@code :syn-timeout-sec} to detect. In direct server return, neither dropped
+     * nor refused connections are detected.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();

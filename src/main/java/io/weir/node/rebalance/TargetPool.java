@@ -69,10 +69,7 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /**
-     * Whether the rebalance can stop waiting for clients to reconnect. It can stop if all clients whose connections
-     * were reset have reconnected, or if every target has its share of connections.
-     */
+    /** Whether the wait can end: all reset clients have reconnected, or every target has its share. */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
@@ -82,10 +79,7 @@ final class TargetPool {
         return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
     }
 
-    /**
-     * Returns how many connections to reset now on each target. That is the target's {@link #surplus}, limited to the
-     * number of resets that are still planned for the target.
-     */
+    /** How many connections to reset now on each target: its {@link #surplus}, at most the resets still planned. */
     IntStream resettable() {
         int[] surplus = surplus().toArray();
         return IntStream.range(0, surplus.length)
@@ -99,11 +93,9 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // If the same targets are still underloaded, keep the old weights, so that the lookup table need not be
-        // rebuilt. The old weights are still correct:
-        // - With least connections, they are simply the targets' normal weights.
-        // - With other algorithms, a target's weight is the number of connections that it lacks. New connections are
-        //   distributed in proportion to these numbers, so the ratios between the numbers stay the same.
+        // While the same targets are underloaded, keep the weights, to avoid rebuilding the lookup table. With least
+        // connections, these are the normal weights. Otherwise a weight is the number of connections that a target
+        // lacks. New connections arrive in proportion to these numbers, so their ratios stay correct.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }
@@ -120,16 +112,12 @@ final class TargetPool {
     }
 
     private Imbalance imbalance(int absent) {
-        return new Imbalance(
-                members.stream()
-                        .map(member ->
-                                new Imbalance.Load(weights.getOrDefault(member.endpoint, 0), member.open, room(member)))
-                        .toList(),
-                absent);
+        return new Imbalance(members.stream().map(this::load).toList(), absent);
     }
 
-    private int room(Member member) {
+    private Imbalance.Load load(Member member) {
         int limit = loads.limit(member.index);
-        return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - loads.open(member.index));
+        int room = limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - loads.open(member.index));
+        return new Imbalance.Load(weights.getOrDefault(member.endpoint, 0), member.open, room);
     }
 }
