@@ -12,6 +12,7 @@ import io.weir.linux.files.LineFile;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Outage;
+import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
 import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostAddresses;
@@ -68,24 +69,12 @@ public final class Daemon implements Configurations, AutoCloseable {
         Settings settings = request.desired().settings();
         this.node = node;
         this.readiness = new VipReadiness(node, settings.pinPath());
-        this.rebalancer = new Rebalancer(new Rebalancer.NodeParts(
-                node.engine,
-                node.dataplane,
-                node.dataplane.loads(),
-                node.counts,
-                () -> new Rebalancer.NodeRole(
-                        node.vipRoles(),
-                        readiness.isOn(),
-                        node.cluster().status().size())));
-        this.source = request.file()
-                .map(file -> new ConfigSource(
-                        file,
-                        request.statistics(),
-                        node.shared
-                                .revisions()
-                                .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
-                                        new OwnFile(revisions, node.operations::replaceOwn, request.desired()))
-                                .orElse(UnaryOperator.identity())));
+        this.rebalancer = new Rebalancer(
+                new Rebalancer.NodeParts(node.engine, node.dataplane, node.dataplane.loads(), node.counts, this::role));
+        UnaryOperator<ConfigSource.Wanted> completion = revisions().isPresent()
+                ? new OwnFile(revisions().get(), node.operations::replaceOwn, request.desired())
+                : UnaryOperator.identity();
+        this.source = request.file().map(file -> new ConfigSource(file, request.statistics(), completion));
         this.record = new ReloadRecord(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
                 admin -> AdminServer.start(admin, managedNode()), page -> MetricsServer.start(page, node.metrics()));
@@ -113,11 +102,12 @@ public final class Daemon implements Configurations, AutoCloseable {
         record.recordOwnFile(request.desired());
         saveClientLists();
         LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
-        node.outages()
-                .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
-                .afterPoll(outages -> recordConfigProblems(outages, problems));
+        node.outages.addSingle(Kind.CONFIG_UNSAVED, reload.unsaved()::warning);
+        node.outages.afterPoll(outages -> recordConfigProblems(outages, problems));
         requests.start();
-        Thread.ofVirtual().name("weir-obstacles").start(this::logHostObstacles);
+        Thread.ofVirtual()
+                .name("weir-obstacles")
+                .start(() -> HostObstacles.atStart(node.status()).forEach(LOG::warn));
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
@@ -139,9 +129,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     static void recordConfigProblems(List<Outage> outages, LineFile file) {
-        Set<Outage.Kind> kinds = EnumSet.range(Outage.Kind.CONFIG_DIFFERS, Outage.Kind.REVISION_FORK);
-        kinds.addAll(
-                List.of(Outage.Kind.DISCOVERY_FAILED, Outage.Kind.TARGETS_DIFFER, Outage.Kind.ADDRESS_HOOK_FAILED));
+        Set<Kind> kinds = EnumSet.range(Kind.CONFIG_DIFFERS, Kind.REVISION_FORK);
+        kinds.addAll(List.of(Kind.DISCOVERY_FAILED, Kind.TARGETS_DIFFER, Kind.ADDRESS_HOOK_FAILED));
         List<String> lines = outages.stream()
                 .filter(outage -> kinds.contains(outage.kind()))
                 .map(Outage::text)
@@ -155,12 +144,13 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     private void reloadEnded() {
         saveClientLists();
-        node.outages().poll();
+        node.outages.poll();
         systemd.ifPresent(SystemdNotifier::refresh);
     }
 
-    private void logHostObstacles() {
-        HostObstacles.atStart(node.status()).forEach(LOG::warn);
+    private Rebalancer.NodeRole role() {
+        int members = node.cluster().status().size();
+        return new Rebalancer.NodeRole(node.vipRoles(), readiness.isOn(), members);
     }
 
     private void fileChanged() {
@@ -204,7 +194,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 readiness,
                 () -> HostObstacles.of(node.status()),
                 () -> SourceUses.of(node.status()),
-                node.outages()::all,
+                node.outages::all,
                 node.probes::firstChecks,
                 HostAddresses::isLocalCaller,
                 node.refusedCalls,
@@ -236,16 +226,16 @@ public final class Daemon implements Configurations, AutoCloseable {
         return node.status().desired();
     }
 
-    private void reload(String why) {
+    private void reload(String trigger) {
         if (source.isEmpty()) {
-            String nothing = "weir was started without a file: there is nothing to reload";
+            String message = "weir was started without a file: there is nothing to reload";
             record.begin();
-            record.fail(Result.REFUSED, List.of(nothing));
-            LOG.info("{}: {}", why, nothing);
+            record.fail(Result.REFUSED, List.of(message));
+            LOG.info("{}: {}", trigger, message);
             return;
         }
         try {
-            reload.run(why, source.get()::read);
+            reload.run(trigger, source.get()::read);
         } catch (RuntimeException refused) {
             LOG.debug("the reload was refused", refused);
         }

@@ -43,7 +43,6 @@ import io.weir.node.host.PinOwnership;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
-import io.weir.node.host.StandbyFile;
 import io.weir.node.host.StateDirectory;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.NodeStats;
@@ -55,7 +54,6 @@ import io.weir.node.peers.SharedConfiguration;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.problems.ForwardingOff;
 import io.weir.node.problems.OutageWatch;
-import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.state.StateStore;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
@@ -97,12 +95,12 @@ public final class Node implements AutoCloseable {
     final NodeOperations operations;
     final ForwardingOff forwarding = new ForwardingOff();
     final RefusedCalls refusedCalls = new RefusedCalls();
+    final OutageWatch outages = new OutageWatch(System::nanoTime);
 
     private final PinOwnership pins;
     private final OpenResources resources;
     private final Connections connections;
     private final Metrics metrics;
-    private final OutageWatch outages = new OutageWatch(System::nanoTime);
     private final ReloadCounts reloads = new ReloadCounts(System.currentTimeMillis() / 1e3);
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -142,8 +140,7 @@ public final class Node implements AutoCloseable {
         this.pins = pins;
         this.resources = resources;
 
-        // 1. Remove stale runtime files, and choose the configuration. Use the stored revision if revisions are
-        // enabled. Otherwise use the local configuration.
+        // 1. Remove stale runtime files. Choose the stored revision if revisions are on, else the local configuration.
         ReadyFile.removeUnlessAttached(own.settings().pinPath());
         if (!pins.isAdopted() || !own.settings().revisions()) {
             RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
@@ -174,16 +171,11 @@ public final class Node implements AutoCloseable {
         // 3. Connect the sources of events: the host's network, health checks, flows and keepalived.
         HostWatch network = watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
-        this.discovery = new Discovery(
-                this::discovered, resolver, file, StateDirectory.file("discovered", pinPath), engine::now);
-        this.probes = resources.add(
-                new TargetProbes(
-                        engine,
-                        resolver,
-                        settings.control().dnsCache(),
-                        discovery,
-                        new DsrCheckRoutes(dataplane.checks())::put),
-                TargetProbes::close);
+        Path listings = StateDirectory.file("discovered", pinPath);
+        this.discovery = new Discovery(this::discovered, resolver, file, listings, engine::now, Discovery.fileReader());
+        DsrCheckRoutes dsrRoutes = new DsrCheckRoutes(dataplane.checks());
+        this.probes = new TargetProbes(engine, resolver, settings.control().dnsCache(), discovery, dsrRoutes::put);
+        resources.add(probes, TargetProbes::close);
         network.onRouteChange(probes::checkUnreachableTargets);
         SnapshotLookup names = new SnapshotLookup(engine::snapshot);
         clusterService.ifPresent(cluster -> cluster.replicate(dataplane, engine, resources));
@@ -224,31 +216,29 @@ public final class Node implements AutoCloseable {
         statistics.start();
 
         // 5. Join the cluster.
-        this.shared = resources.add(
-                new SharedConfiguration(
-                        own, stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts),
-                SharedConfiguration::close);
+        stored.ifPresent(revisions -> revisions.storeFirst(own));
+        this.shared = new SharedConfiguration(
+                stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts);
+        resources.add(shared, SharedConfiguration::close);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
-            // At shutdown, the node must leave the cluster before the components of steps 2 to 4 are closed. Resources
-            // are closed in reverse order, so add the cluster service again here to close it earlier.
+            // Add the service again, so that the node leaves the cluster before the parts of steps 2 to 4 are closed.
             resources.add(cluster, ClusterService::close);
         });
 
         // 6. Start the tasks that need an active configuration.
         stateStore.start();
         pools.start(counts);
-        NodeOutages.connect(
-                this, new VipOwnerRecord(RuntimeFile.HELD_VIPS.of(pinPath), pins.isAdopted()), StandbyFile.of(pinPath));
-        resources.add(outages, OutageWatch::close).start();
+        NodeOutages.connect(this, pinPath, pins.isAdopted());
+        // A separate scheduler stops the polls first, because they read the other components and the BPF maps.
+        resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 
     private HostWatch watchNetwork(Desired desired) {
-        NextHopWatch nextHops = resources
-                .add(new NextHopWatch(desired.settings().pinPath()), NextHopWatch::close)
-                .start();
+        NextHopWatch nextHops = new NextHopWatch(desired.settings().pinPath());
+        resources.add(nextHops, NextHopWatch::close).start();
         ServerMacs serverMacs = new ServerMacs(dataplane::writeServerMacs);
         Consumer<Set<Endpoint>> onChange = targets -> {
             nextHops.changed(targets);
@@ -323,18 +313,12 @@ public final class Node implements AutoCloseable {
         return reloads;
     }
 
-    OutageWatch outages() {
-        return outages;
-    }
-
     Snapshot status() {
         return engine.snapshot();
     }
 
     boolean detachesOnStop() {
-        return status().settings()
-                .filter(settings -> settings.onStop() == OnStop.DETACH)
-                .isPresent();
+        return status().settings().map(Settings::onStop).equals(Optional.of(OnStop.DETACH));
     }
 
     @Override

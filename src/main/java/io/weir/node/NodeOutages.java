@@ -9,6 +9,7 @@ import io.weir.model.Outage.Kind;
 import io.weir.node.host.Forwarding;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
+import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
 import io.weir.node.peers.RevisionService;
@@ -18,75 +19,67 @@ import io.weir.node.problems.FailingProxies;
 import io.weir.node.problems.MissingVips;
 import io.weir.node.problems.OutageWatch;
 import io.weir.node.problems.PortShortage;
-import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.vip.VipWatch;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Registers a detector for each kind of problem that a node reports. */
 final class NodeOutages {
 
     private NodeOutages() {}
 
-    static void connect(Node node, VipOwnerRecord held, StandbyFile standby) {
-        OutageWatch watch = node.outages();
+    static void connect(Node node, Path pinPath, boolean isAdopted) {
+        OutageWatch watch = node.outages;
         VipWatch vips = node.vips;
-        MissingVips missing = new MissingVips(HeldVips::hasVrrpSocket, UnansweredAddresses::ask, held);
+        MissingVips missing = new MissingVips(
+                HeldVips::hasVrrpSocket, UnansweredAddresses::ask, RuntimeFile.HELD_VIPS.of(pinPath), isAdopted);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
-        FailingProxies failing = new FailingProxies(node.counts, node.diagnosis.failures(), standby::exists);
+        FailingProxies failing =
+                new FailingProxies(node.counts, node.diagnosis.failures(), StandbyFile.of(pinPath)::exists);
         Supplier<HostAddresses> host = watch.oncePerPoll(HostAddresses::read);
-        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), host.get()))
-                .add(
-                        Kind.FORWARDING_OFF,
-                        () -> node.forwarding.find(node.status(), Forwarding.ofThisHost(), host.get()))
-                .add(
-                        Kind.NO_TARGET,
-                        () -> EmptyGroups.find(
-                                node.status(), node.engine.state().checks().localFaults()))
-                .add(
-                        Kind.TRAFFIC_ON_BACKUP,
-                        () -> backup.find(node.status(), vips.roles(), host.get(), System.currentTimeMillis()))
-                .addSingle(
-                        Kind.PROGRAM_REFUSED,
-                        () -> node.dataplane.delayedBindingRefusal().flatMap(why -> sniRefusal(node.status(), why)))
-                .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
-                .add(Kind.CONNECTIONS_FAIL, () -> failing.find(node.status(), vips.roles(), host.get(), Instant.now()))
-                .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::staleRoles))
-                .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
-                .add(
-                        Kind.HEALTH_DISPUTED,
-                        () -> node.clusterService
-                                .map(cluster -> cluster.facts().disagreements())
-                                .orElse(List.of()))
-                .addSingle(
-                        Kind.STATE_NOT_STORED,
-                        () -> node.stateStore
-                                .trouble()
-                                .or(() -> node.shared.revisions().flatMap(RevisionService::storageError))
-                                .or(node.discovery::storageError))
-                .add(Kind.DISCOVERY_FAILED, node.discovery::outages)
-                .addSingle(
-                        Kind.ACCESS_LOG_LOSS,
-                        () -> node.statistics
-                                .accessLogLoss()
-                                .reason()
-                                .map(why -> "lines of the access log are being lost: " + why))
-                .addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
+        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), host.get()));
+        watch.add(Kind.FORWARDING_OFF, () -> node.forwarding.find(node.status(), Forwarding.ofThisHost(), host.get()));
+        watch.add(
+                Kind.NO_TARGET,
+                () -> EmptyGroups.find(
+                        node.status(), node.engine.state().checks().localFaults()));
+        watch.add(
+                Kind.TRAFFIC_ON_BACKUP,
+                () -> backup.find(node.status(), vips.roles(), host.get(), System.currentTimeMillis()));
+        watch.addSingle(
+                Kind.PROGRAM_REFUSED,
+                () -> node.dataplane.delayedBindingRefusal().flatMap(reason -> sniRefusal(node.status(), reason)));
+        watch.addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000));
+        watch.add(Kind.CONNECTIONS_FAIL, () -> failing.find(node.status(), vips.roles(), host.get(), Instant.now()));
+        watch.addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::staleRoles));
+        watch.add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()));
+        node.clusterService.ifPresent(cluster -> watch.add(Kind.HEALTH_DISPUTED, cluster.facts()::disagreements));
+        Supplier<Optional<String>> revisionError = () -> node.shared.revisions().flatMap(RevisionService::storageError);
+        watch.addSingle(
+                Kind.STATE_NOT_STORED,
+                () -> node.stateStore.trouble().or(revisionError).or(node.discovery::storageError));
+        watch.add(Kind.DISCOVERY_FAILED, node.discovery::outages);
+        watch.addSingle(Kind.ACCESS_LOG_LOSS, () -> {
+            Optional<String> loss = node.statistics.accessLogLoss().reason();
+            return loss.map(reason -> "lines of the access log are being lost: " + reason);
+        });
+        watch.addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
         node.shared.addOutages(watch);
     }
 
     private static Optional<String> sniRefusal(Snapshot status, String refusal) {
-        List<String> names = status.proxies().stream()
+        String names = status.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(proxy -> proxy.proxy().name())
-                .toList();
+                .collect(Collectors.joining(", "));
         return names.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
+                : Optional.of("proxies with SNI routes accept no connection (" + names + "): " + refusal);
     }
 
     /** Returns one problem per dead peer. If this node knows no peer at all, reports why it is alone instead. */
@@ -102,6 +95,7 @@ final class NodeOutages {
                                 + peer.node() + "'"))
                 .toList();
         Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
-        return alone.map(why -> List.of(new Outage(Kind.PEER_DEAD, "", why))).orElse(dead);
+        return alone.map(reason -> List.of(new Outage(Kind.PEER_DEAD, "", reason)))
+                .orElse(dead);
     }
 }

@@ -3,14 +3,14 @@ package io.weir.node;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
+import java.util.Objects;
 import picocli.CommandLine.IVersionProvider;
 
 public final class Version implements IVersionProvider {
 
     /** Returns the version, such as {@code 1.0.0}. Debian packages of development builds append the commit time. */
     public static String text() {
-        return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
+        return Objects.requireNonNullElseGet(System.getProperty("weir.package.version"), Version::built);
     }
 
     private static String built() {

@@ -5,7 +5,10 @@ import io.weir.admin.ManagedNode;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Scheduler;
 import io.weir.model.BgpStatus;
+import io.weir.model.ControlPlane;
+import io.weir.model.Interrupts;
 import io.weir.model.Outage;
+import io.weir.model.Settings;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Announcer;
 import io.weir.node.cloud.AddressHook;
@@ -24,11 +27,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,10 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /**
-     * The timeout for entering standby. It is long enough for a newly started peer to synchronize. It is also long
-     * enough for keepalived to check this node's readiness three times.
-     */
+    /** Entering standby may take this long: enough for a new peer to synchronize, and for 3 checks by keepalived. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -82,22 +82,18 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)));
         node.clusterService.ifPresent(peers -> peers.reportOutWhen(this::isOut));
         node.metrics().addBgp(announcer::status);
-        node.outages()
-                .addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure)
-                .add(Outage.Kind.BGP_DOWN, () -> announcer.status().outages())
-                .add(
-                        Outage.Kind.STANDBY,
-                        () -> standby().map(why -> new Outage(Outage.Kind.STANDBY, "", why, true)).stream()
-                                .toList());
+        node.outages.addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure);
+        node.outages.add(Outage.Kind.BGP_DOWN, () -> bgp().outages());
+        Outage standby = new Outage(Outage.Kind.STANDBY, "", StandbyFile.REASON, true);
+        node.outages.add(Outage.Kind.STANDBY, () -> isStandby ? List.of(standby) : List.of());
     }
 
     synchronized void start() {
         VipFile.start(scheduler, pinPath, node::status, this::nodeAddresses);
-        ready = Optional.of(new ReadyFile(
-                pinPath, node::status, this::starting, () -> standby().or(this::cannotForward)));
-        announcer.start(scheduler);
+        ready = Optional.of(new ReadyFile(pinPath, node::status, this::starting, this::vipObstacle));
+        scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);
-        node.outages().poll();
+        node.outages.poll();
     }
 
     /** Returns what startup still waits for: the peers' state or the first health checks. Empty after startup. */
@@ -105,28 +101,29 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
 
-    /** Returns why this host must not take a VIP: it cannot forward, or it lacks a usable shared configuration. */
-    private Optional<String> cannotForward() {
+    /** Returns why this host must not take a VIP: standby, no IP forwarding, or no usable shared configuration. */
+    private Optional<String> vipObstacle() {
+        if (isStandby) {
+            return Optional.of(StandbyFile.REASON);
+        }
         return node.forwarding.totalFailure().or(() -> node.shared.revisions().flatMap(RevisionService::vipObstacle));
     }
 
+    private ControlPlane control() {
+        return node.status().settings().orElse(Settings.DEFAULT).control();
+    }
+
     private Set<String> nodeAddresses() {
-        return Stream.concat(
-                        node.status().settings().stream()
-                                .flatMap(settings -> settings.control().cluster().seeds().stream())
-                                .map(seed -> seed.host()),
-                        node.clusterService.stream()
-                                .flatMap(peers -> peers.membership().members().stream())
-                                .map(member -> member.address().host()))
-                .collect(Collectors.toSet());
+        Set<String> hosts = new HashSet<>();
+        control().cluster().seeds().forEach(seed -> hosts.add(seed.host()));
+        node.clusterService.ifPresent(peers -> peers.membership()
+                .members()
+                .forEach(member -> hosts.add(member.address().host())));
+        return hosts;
     }
 
     BgpStatus bgp() {
         return announcer.status();
-    }
-
-    private Optional<String> standby() {
-        return Optional.of(StandbyFile.REASON).filter(_ -> isStandby);
     }
 
     private Optional<String> unready() {
@@ -135,14 +132,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private boolean isOut() {
         Collection<VipRole> roles = node.vipRoles().values();
-        boolean usesVrrp = node.status()
-                .settings()
-                .flatMap(settings -> settings.control().vrrpNotifyFifo())
-                .isPresent();
         return isLeaving
                 || unready().isPresent()
                 || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
-                || (usesVrrp && !HeldVips.hasVrrpSocket())
+                || (control().vrrpNotifyFifo().isPresent() && !HeldVips.hasVrrpSocket())
                 || !bgp().vips().stream().allMatch(bgp()::isExported)
                 || !bgp().sources().stream().allMatch(bgp()::isExported);
     }
@@ -159,20 +152,17 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     @Override
     public synchronized Optional<String> begin(boolean force) {
-        if (!force && !isStandby) {
-            isLeaving = true;
-            try {
-                standbyObstacle().ifPresent(why -> {
-                    throw new RefusedException(
-                            RefusedException.Reason.NOT_NOW,
-                            "this node cannot enter standby, because " + why + "; use --force to override");
-                });
-                set(true, false);
-            } finally {
-                isLeaving = false;
+        isLeaving = !force && !isStandby;
+        try {
+            Optional<String> obstacle = isLeaving ? standbyObstacle() : Optional.empty();
+            if (obstacle.isPresent()) {
+                throw new RefusedException(
+                        RefusedException.Reason.NOT_NOW,
+                        "this node cannot enter standby, because " + obstacle.get() + "; use --force to override");
             }
-        } else {
             set(true, force);
+        } finally {
+            isLeaving = false;
         }
         return await(this::stillServes);
     }
@@ -247,28 +237,22 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         }
         isStandby = standby;
         ready.ifPresent(ReadyFile::update);
-        node.outages().poll();
+        node.outages.poll();
     }
 
     /** Polls until the supplier returns empty. After the timeout, returns the supplier's last result. */
     private static Optional<String> await(Supplier<Optional<String>> obstacle) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Optional<String> last = obstacle.get();
-        try {
-            while (last.isPresent() && System.nanoTime() - deadline < 0) {
-                Thread.sleep(POLL_INTERVAL);
-                last = obstacle.get();
-            }
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
+        while (last.isPresent()
+                && System.nanoTime() - deadline < 0
+                && Interrupts.await(() -> Thread.sleep(POLL_INTERVAL))) {
+            last = obstacle.get();
         }
         return last;
     }
 
-    /**
-     * Stops updating the readiness state. This host normally keeps its VIPs after Weir stops. It gives them up only if
-     * Weir is configured to detach the data path on stop.
-     */
+    /** Stops updating the readiness. This host keeps its VIPs, unless Weir detaches the data path on stop. */
     @Override
     public void close() {
         scheduler.close();

@@ -54,10 +54,8 @@ public final class Announcements {
         }
         for (Route route : List.copyOf(present).reversed()) {
             if (!wanted.contains(route)) {
-                routes.remove(
-                        route.table(),
-                        route.prefix().address().bytes(),
-                        route.prefix().prefixLength());
+                Cidr prefix = route.prefix();
+                routes.remove(route.table(), prefix.address().bytes(), prefix.prefixLength());
                 present.remove(route);
             }
         }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.bgp;
 
-import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Announce;
@@ -13,15 +12,15 @@ import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
-import io.weir.policy.Weights;
+import io.weir.policy.Weights.Reason.AllFailed;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class Announcer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
-    private static final Duration INTERVAL = Duration.ofMillis(250);
+    public static final Duration INTERVAL = Duration.ofMillis(250);
 
     private final Path pinPath;
     private final Supplier<Snapshot> snapshots;
@@ -49,16 +48,12 @@ public final class Announcer {
         this.unready = unready;
     }
 
-    public void start(Scheduler scheduler) {
-        scheduler.every("bgp", INTERVAL, this::poll);
-    }
-
     /** Returns the BGP status as of the last poll. Does not block. */
     public BgpStatus status() {
         return status;
     }
 
-    private void poll() {
+    public void poll() {
         try {
             routes = routes.or(() -> Optional.of(new Announcements(pinPath)));
             update(routes.orElseThrow());
@@ -79,12 +74,10 @@ public final class Announcer {
                 .map(prefix -> new Source(prefix, withheld))
                 .toList();
         // Announce the NAT source addresses before the VIPs, so that the target's first reply can reach this node.
-        announcements.set(
-                settings.routeTable(),
-                Stream.concat(
-                                sources.stream().filter(Source::isAnnounced).map(Source::prefix),
-                                vips.stream().filter(Vip::isAnnounced).map(vip -> Cidr.of(vip.address())))
-                        .toList());
+        List<Cidr> prefixes = new ArrayList<>();
+        sources.stream().filter(Source::isAnnounced).forEach(source -> prefixes.add(source.prefix()));
+        vips.stream().filter(Vip::isAnnounced).forEach(vip -> prefixes.add(Cidr.of(vip.address())));
+        announcements.set(settings.routeTable(), prefixes);
         sources.stream()
                 .filter(source -> !status.sources().contains(source))
                 .forEach(source -> LOG.info("the source prefix {} is {}", source.prefix(), state(source.withheld())));
@@ -97,21 +90,19 @@ public final class Announcer {
     }
 
     private static String state(Optional<String> withheld) {
-        return withheld.map(why -> "not announced: " + why).orElse("announced");
+        return withheld.map(reason -> "not announced: " + reason).orElse("announced");
     }
 
     /**
      * Decides which VIPs to announce. A BGP route cannot be limited to some ports. So a VIP is not announced if any of
      * its proxies requires a healthy target and has none.
      */
-    static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
+    private static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {
-            proxy.proxy()
-                    .listen()
-                    .addresses()
-                    .forEach(vip -> withheld.put(
-                            vip, withheld.getOrDefault(vip, unready).or(() -> unhealthy(proxy))));
+            for (IpAddress vip : proxy.proxy().listen().addresses()) {
+                withheld.put(vip, withheld.getOrDefault(vip, unready).or(() -> unhealthy(proxy)));
+            }
         }
         return withheld.entrySet().stream()
                 .map(vip -> new Vip(vip.getKey(), vip.getValue()))
@@ -119,11 +110,9 @@ public final class Announcer {
     }
 
     private static Optional<String> unhealthy(ProxyStatus proxy) {
-        return proxy.proxy().option(ProxyOption.ANNOUNCE) == Announce.ALWAYS
-                        || proxy.allTargets()
-                                .anyMatch(target ->
-                                        target.weight() > 0 && !(target.reason() instanceof Weights.Reason.AllFailed))
-                ? Optional.empty()
-                : Optional.of(proxy.proxy().name() + " has no healthy target");
+        boolean mayAnnounce = proxy.proxy().option(ProxyOption.ANNOUNCE) == Announce.ALWAYS
+                || proxy.allTargets()
+                        .anyMatch(target -> target.weight() > 0 && !(target.reason() instanceof AllFailed));
+        return mayAnnounce ? Optional.empty() : Optional.of(proxy.proxy().name() + " has no healthy target");
     }
 }

@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -67,11 +67,8 @@ public final class Bird {
         return query(socket, bird -> {
             List<Session> sessions = new ArrayList<>();
             for (Session session : parse(bird.execute("show protocols all"))) {
-                List<String> exported = session.established()
-                        ? ownRoutes(
-                                bird.execute("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"),
-                                sources)
-                        : List.of();
+                String command = "show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE";
+                List<String> exported = session.established() ? ownRoutes(bird.execute(command), sources) : List.of();
                 sessions.add(
                         new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
             }
@@ -80,29 +77,22 @@ public final class Bird {
     }
 
     /**
-     * Returns the BFD state of each neighbour, in lower case. Each state is stored under two keys: {@code ADDRESS} and
-     * {@code ADDRESS%INTERFACE}.
-     *
-     * <p>BFD must be queried separately from BGP, because a BGP session stays up even if the router has never answered
-     * BFD.
+     * Returns each neighbour's BFD state in lower case, under the keys {@code ADDRESS} and {@code ADDRESS%INTERFACE}.
+     * BFD needs its own query, because a BGP session stays up even if the router has never answered BFD.
      *
      * @throws IOException if BIRD cannot be queried; the message includes advice
      */
     public static Map<String, String> bfdStates(Path socket) throws IOException {
         return query(socket, bird -> {
             Map<String, String> states = new HashMap<>();
-            for (MatchResult protocol : BFD_PROTOCOL
-                    .matcher(bird.execute("show protocols"))
-                    .results()
-                    .toList()) {
-                BFD_SESSION
-                        .matcher(bird.execute("show bfd sessions '" + protocol.group(1) + "'"))
-                        .results()
-                        .forEach(row -> {
-                            String state = row.group(3).toLowerCase(Locale.ROOT);
-                            states.put(row.group(1), state);
-                            states.put(row.group(1) + "%" + row.group(2), state);
-                        });
+            Matcher protocol = BFD_PROTOCOL.matcher(bird.execute("show protocols"));
+            while (protocol.find()) {
+                Matcher row = BFD_SESSION.matcher(bird.execute("show bfd sessions '" + protocol.group(1) + "'"));
+                while (row.find()) {
+                    String state = row.group(3).toLowerCase(Locale.ROOT);
+                    states.put(row.group(1), state);
+                    states.put(row.group(1) + "%" + row.group(2), state);
+                }
             }
             return states;
         });
@@ -148,10 +138,9 @@ public final class Bird {
             return "this user may not query BIRD at " + socket
                     + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
         }
-        return "BIRD does not answer at " + socket + " ("
-                + (failed instanceof ClosedChannelException
-                        ? "silent for " + TIMEOUT_SECONDS + " s"
-                        : failed.getMessage())
+        String cause =
+                failed instanceof ClosedChannelException ? "silent for " + TIMEOUT_SECONDS + " s" : failed.getMessage();
+        return "BIRD does not answer at " + socket + " (" + cause
                 + "), and without it no VIP is announced: systemctl restart bird";
     }
 
@@ -194,10 +183,7 @@ public final class Bird {
     }
 
     private static Optional<String> field(String protocol, String name) {
-        return Pattern.compile("(?m)^ +" + name + ": *(.*\\S)")
-                .matcher(protocol)
-                .results()
-                .map(found -> found.group(1))
-                .findFirst();
+        Matcher line = Pattern.compile("(?m)^ +" + name + ": *(.*\\S)").matcher(protocol);
+        return line.find() ? Optional.of(line.group(1)) : Optional.empty();
     }
 }

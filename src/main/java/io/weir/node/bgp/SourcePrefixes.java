@@ -23,10 +23,7 @@ public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /**
-     * Returns the prefixes to announce. First come the host routes for this node's NAT source addresses that lie in
-     * {@code :source-networks}. Then come the source networks themselves.
-     */
+    /** Returns host routes for this node's source addresses in {@code :source-networks}, and then those networks. */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

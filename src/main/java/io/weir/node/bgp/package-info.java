@@ -1,6 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Tells the routing daemon BIRD which VIPs and source prefixes to announce. Also asks BIRD for the state of the BGP and
- * BFD sessions.
- */
+/** Tells the routing daemon BIRD which VIPs and source prefixes to announce, and reads its BGP and BFD sessions. */
 package io.weir.node.bgp;

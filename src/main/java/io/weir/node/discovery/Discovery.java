@@ -10,6 +10,7 @@ import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
+import io.weir.node.discovery.WatchedSource.Reading;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
 import io.weir.probe.NameWatch;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -42,10 +44,7 @@ import java.util.stream.Collectors;
  */
 public final class Discovery implements AutoCloseable {
 
-    /**
-     * The polling interval. A changed file may be half written, so Weir normally waits until the next poll finds no
-     * further change. A change can therefore take two intervals to be noticed.
-     */
+    /** The polling interval. Noticing a changed file can take two intervals; see {@link PolledFile}. */
     private static final Duration POLL = Duration.ofMillis(200);
 
     /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
@@ -54,11 +53,10 @@ public final class Discovery implements AutoCloseable {
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /**
-     * How long an unused target file or SRV name stays watched. Weir starts watching a new source while it prepares a
-     * configuration change. The source counts as unused until the change is applied, and must stay watched until then.
-     */
+    /** How long an unused source stays watched. A new source is unused while its configuration is being prepared. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
+
+    private static final BinaryOperator<Duration> SHORTER = BinaryOperator.minBy(Duration::compareTo);
 
     private final Consumer<Event.Discovered> engine;
     private final NameResolver resolver;
@@ -93,24 +91,6 @@ public final class Discovery implements AutoCloseable {
             NameResolver resolver,
             Optional<Path> configuration,
             Path store,
-            LongSupplier clock) {
-        // Read files on platform threads, because a blocked read would pin a virtual thread's carrier. The pool needs
-        // no shutdown, because its idle threads exit.
-        this(
-                engine,
-                resolver,
-                configuration,
-                store,
-                clock,
-                Executors.newCachedThreadPool(
-                        Thread.ofPlatform().name("weir-target-file").daemon().factory()));
-    }
-
-    Discovery(
-            Consumer<Event.Discovered> engine,
-            NameResolver resolver,
-            Optional<Path> configuration,
-            Path store,
             LongSupplier clock,
             Executor fileReader) {
         this.fileReader = fileReader;
@@ -122,26 +102,24 @@ public final class Discovery implements AutoCloseable {
         this.names = new NameWatch(NameWatch.Sink.NONE, resolver, Optional.empty());
     }
 
+    /** Uses platform threads, because a blocked read would pin a carrier thread. Idle threads exit by themselves. */
+    public static Executor fileReader() {
+        return Executors.newCachedThreadPool(
+                Thread.ofPlatform().name("weir-target-file").daemon().factory());
+    }
+
     /** Sets the configured sources without blocking. To start watching a new source, also call {@link #load}. */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()
                 .flatMap(Proxy::names)
                 .filter(name -> TargetSource.of(name).isPresent())
-                .forEach(name -> sources.merge(name.host(), name.refresh(), Discovery::shorter));
+                .forEach(name -> sources.merge(name.host(), name.refresh(), SHORTER));
         configured = new Configured(
                 sources, sources.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
     }
 
-    private static Duration shorter(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
-    }
-
-    /**
-     * Loads the first configuration's sources. An unreadable source gets the list that the previous process stored.
-     *
-     * @return the sources that have no list, each with the reason
-     */
+    /** Like {@link #load}, for the first configuration. An unreadable source gets the previous process's list. */
     public Map<String, String> start(Desired desired) {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
@@ -205,12 +183,7 @@ public final class Discovery implements AutoCloseable {
                 .join();
     }
 
-    /**
-     * Watches the sources and begins to read them. A source is not read again if it is already watched and belongs to
-     * the running configuration.
-     *
-     * @return the sources that this call has begun to read
-     */
+    /** Watches the sources. Begins to read those that the running configuration does not use yet, and returns them. */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
         if (!isStarted && !isClosed) {
             isStarted = true;
@@ -221,15 +194,9 @@ public final class Discovery implements AutoCloseable {
         for (TargetSource source : sources) {
             boolean isInUse =
                     watched.containsKey(source.text()) && configured.sources().containsKey(source.text());
+            Optional<Listing> saved = Optional.ofNullable(restored.get(source.text()));
             WatchedSource entry = watched.computeIfAbsent(
-                    source.text(),
-                    text -> new WatchedSource(
-                            source,
-                            UNUSED,
-                            Optional.ofNullable(restored.get(text)),
-                            configuration,
-                            fileReader,
-                            resolver));
+                    source.text(), _ -> new WatchedSource(source, UNUSED, saved, configuration, fileReader, resolver));
             entry.neededAt = clock.getAsLong();
             if (!isInUse) {
                 entry.beginReading(clock.getAsLong(), true);
@@ -263,11 +230,11 @@ public final class Discovery implements AutoCloseable {
     /** Collects the finished reads and DNS lookups. If any target list has changed, sends all lists to the engine. */
     private synchronized void update() {
         long now = clock.getAsLong();
-        watched.values().forEach(WatchedSource::finishReading);
         Map<String, Duration> listed = new HashMap<>();
-        watched.values()
-                .forEach(source ->
-                        source.hosts().forEach(host -> listed.merge(host, source.refresh, Discovery::shorter)));
+        for (WatchedSource source : watched.values()) {
+            source.finishReading();
+            source.hosts().forEach(host -> listed.merge(host, source.refresh, SHORTER));
+        }
         if (!listed.equals(hosts)) {
             hosts = listed;
             names.setNames(listed);

@@ -43,11 +43,7 @@ final class Entries {
                 .toList();
     }
 
-    /**
-     * Converts SRV records to entries.
-     *
-     * @param before the addresses that each host name had before this DNS answer
-     */
+    /** Converts SRV records. {@code before} has the addresses of each host name before this DNS answer. */
     static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> before) {
         List<Entry> entries = new ArrayList<>();
         int tier = 0;
@@ -57,9 +53,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // The additional section of a DNS answer may be incomplete. For example, it may have only A records for
-                // a host that had IPv6 addresses before. In that case, leave the entry without addresses. Such an entry
-                // gets its addresses from a separate lookup of the host name.
+                // A DNS answer's additional section may be incomplete, for example without AAAA records for a host that
+                // had IPv6 addresses. The entry then has no addresses, so that the host name is looked up.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(before.getOrDefault(service.host(), List.of())));
                 entries.add(new Entry(
@@ -75,10 +70,8 @@ final class Entries {
     }
 
     /**
-     * Adjusts an SRV record's weight. Used when some record of the same priority has weight 0.
-     *
-     * <p>RFC 2782 gives such a record "a very small chance" of being selected. So weight 0 becomes 1, and the other
-     * weights are scaled until the largest is at least 100. If all weights are 0, each record gets the default weight.
+     * RFC 2782 gives an SRV record of weight 0 "a very small chance". So 0 becomes 1, and the other weights of that
+     * priority are scaled until the largest is at least 100. If all weights are 0, each becomes the default weight.
      */
     private static int adjustForZero(int weight, int largest) {
         return largest == 0

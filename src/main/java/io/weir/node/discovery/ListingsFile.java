@@ -78,10 +78,7 @@ final class ListingsFile {
         return listings;
     }
 
-    /**
-     * Writes the target lists to the file, or removes the file if {@code listings} is empty. Returns an error message
-     * if the write fails.
-     */
+    /** Writes the target lists, or removes the file if there are none. Returns an error message on failure. */
     Optional<String> write(Map<String, Listing> listings) {
         if (listings.isEmpty()) {
             file.remove();

@@ -2,6 +2,7 @@
 package io.weir.node.discovery;
 
 import io.weir.config.TargetFile;
+import io.weir.node.discovery.WatchedSource.Reading;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ final class PolledFile {
     private Map<String, Object> polled = Map.of();
 
     /** The file's attributes when it was last read. */
-    private Map<String, Object> read = Map.of();
+    private Map<String, Object> lastRead = Map.of();
 
     private int unsettled;
 
@@ -46,12 +47,13 @@ final class PolledFile {
     Reading poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = polled;
         polled = attributes();
-        boolean isSettled = isUrgent || polled.equals(before) || !before.equals(read) && !isSameFile(before, polled);
+        boolean isSettled =
+                isUrgent || polled.equals(before) || !before.equals(lastRead) && !isSameFile(before, polled);
         unsettled = isSettled ? 0 : unsettled + 1;
         if (unsettled >= MAX_UNSETTLED) {
             return new Reading.Failed(path + " is being written continuously: write a temporary file, and rename it");
         }
-        if (!isSettled || !isDue && polled.equals(read)) {
+        if (!isSettled || !isDue && polled.equals(lastRead)) {
             return new Reading.Skipped();
         }
         Reading reading = read(knownPorts.get());
@@ -59,7 +61,7 @@ final class PolledFile {
         if (isSameFile(polled, after) && !after.equals(polled)) {
             return new Reading.Skipped(); // the file was modified during the read
         }
-        read = polled;
+        lastRead = polled;
         return reading;
     }
 

@@ -40,10 +40,8 @@ import org.slf4j.LoggerFactory;
 final class WatchedSource {
 
     /**
-     * How long Weir remembers a target that the source no longer lists. A server may vanish from the source while it
-     * restarts. If the server was drained and returns within this time, it is still drained.
-     *
-     * <p>A restart of Weir forgets the drains of these unlisted targets.
+     * How long Weir remembers a target that the source no longer lists. A drained server that vanishes while it
+     * restarts, and returns within this time, is still drained. A restart of Weir forgets the drains of such targets.
      */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
@@ -81,6 +79,17 @@ final class WatchedSource {
     /** The time since which a changed target list has been waiting for its new host names to resolve. */
     private Optional<Long> waitingSince = Optional.empty();
 
+    /** The result of reading a source once. */
+    sealed interface Reading {
+
+        record Found(List<Entry> entries) implements Reading {}
+
+        record Failed(String message) implements Reading {}
+
+        /** The file has not changed, or its writer may not have finished. */
+        record Skipped() implements Reading {}
+    }
+
     WatchedSource(
             TargetSource source,
             Duration refresh,
@@ -108,7 +117,7 @@ final class WatchedSource {
         return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
                 .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
                 .or(() -> readError)
-                .map(why -> why + consequence())
+                .map(error -> error + consequence())
                 .or(() -> addressError);
     }
 
@@ -121,11 +130,7 @@ final class WatchedSource {
         return hosts;
     }
 
-    /**
-     * Begins to read the source if that is due. Never blocks; {@link #finishReading} takes the result.
-     *
-     * @param isUrgent whether to read the source even if it is not due
-     */
+    /** Begins to read the source if that is due or urgent. Never blocks; {@link #finishReading} takes the result. */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
         boolean isDue = isUrgent || readAt.filter(last -> now - last < pause).isEmpty();
@@ -147,9 +152,7 @@ final class WatchedSource {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
-        // If a poll is already running, queue this urgent poll after it. The running poll's result is not enough,
-        // because a regular poll skips a file that has just changed and may be half written. An urgent poll must read
-        // even such a file.
+        // Queue an urgent poll after the running poll, which may skip a file that has just changed.
         return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
@@ -170,7 +173,7 @@ final class WatchedSource {
             running = Optional.empty();
             switch (done.join()) {
                 case Reading.Found found -> accept(found.entries());
-                case Reading.Failed failed -> readError = Optional.of(failed.why());
+                case Reading.Failed failed -> readError = Optional.of(failed.message());
                 case Reading.Skipped _ -> {
                     return;
                 }
@@ -229,7 +232,7 @@ final class WatchedSource {
             if (refusal.isEmpty() && (!next.isEmpty() || entries.get().isEmpty())) {
                 use(next, now);
             }
-            addressError = refusal.map(why -> source.text() + ": " + why + consequence())
+            addressError = refusal.map(error -> source.text() + ": " + error + consequence())
                     .or(() -> statuses.values().stream()
                             .flatMap(status -> lookupError(status, addresses.containsKey(status.host())).stream())
                             .findFirst());
@@ -240,10 +243,8 @@ final class WatchedSource {
     }
 
     /**
-     * Whether a changed target list must wait until its new host names resolve. An unresolved name contributes no
-     * target, so using the list too early would leave out servers. For example, a server that was only renamed would
-     * briefly disappear. If no name had resolved yet, all clients could go to a backup target. If only one name had
-     * resolved, all clients could go to that server.
+     * Whether a changed target list must wait until its new host names resolve. Otherwise a renamed server would
+     * briefly disappear, and all clients could go to a backup target or to the first server whose name resolves.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()
@@ -254,27 +255,23 @@ final class WatchedSource {
 
     private Optional<String> lookupError(NameStatus name, boolean hasAddresses) {
         return name.lastError()
-                .map(why -> source.text() + " lists " + name.host() + ", whose lookup fails (" + why
+                .map(error -> source.text() + " lists " + name.host() + ", whose lookup fails (" + error
                         + "): correct the name, or add it to DNS"
                         + (hasAddresses ? "; its previous addresses stay in use" : ""));
     }
 
     private void use(List<Member> next, long now) {
         Set<Endpoint> gone = members().stream().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
-        long added = next.stream()
-                .filter(member -> !gone.contains(member.endpoint()))
-                .count();
-        next.forEach(member -> gone.remove(member.endpoint()));
+        int added = 0;
+        for (Member member : next) {
+            added += gone.remove(member.endpoint()) ? 0 : 1;
+            removedAt.remove(member.endpoint());
+        }
         if (added > 0 || !gone.isEmpty()) {
-            LOG.info(
-                    "{} lists {}: {} added, {} removed",
-                    source.text(),
-                    Plural.of(next.size(), "target"),
-                    added,
-                    gone.size());
+            String count = Plural.of(next.size(), "target");
+            LOG.info("{} lists {}: {} added, {} removed", source.text(), count, added, gone.size());
         }
         gone.forEach(endpoint -> removedAt.put(endpoint, now));
-        next.forEach(member -> removedAt.remove(member.endpoint()));
         while (removedAt.size() > Group.MAX_TARGETS) {
             removedAt.pollFirstEntry();
         }

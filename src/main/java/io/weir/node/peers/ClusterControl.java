@@ -7,6 +7,7 @@ import io.weir.api.FactStatus;
 import io.weir.api.SyncResult;
 import io.weir.cluster.Member;
 import io.weir.cluster.Membership;
+import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.cluster.revision.ConfigFrame;
@@ -26,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +40,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     @Override
     public ClusterStatus status() {
         Membership membership = service.membership();
+        SharedFacts facts = service.facts();
         boolean insecure =
                 service.keys() == 0 && !service.settings().bindAddress().isLoopback();
         return new ClusterStatus(
@@ -51,11 +52,10 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 service.keys(),
                 service.behind(),
                 service.exclusion().or(membership::alone),
-                new FactStatus(
-                        service.facts().unsynchronizedPeers(), service.facts().counts()),
+                new FactStatus(facts.unsynchronizedPeers(), facts.counts()),
                 service.replication(),
                 promoted(),
-                refused(membership),
+                Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, membership::refused)),
                 membership.withoutForwardSecrecy());
     }
 
@@ -86,10 +86,6 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 .filter(verdict -> verdict.reason().equals(Reason.PROMOTED.text()))
                 .mapToLong(Verdict::packets)
                 .sum();
-    }
-
-    private static Map<String, Long> refused(Membership membership) {
-        return Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, membership::refused));
     }
 
     @Override
@@ -123,10 +119,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return joining;
     }
 
-    /**
-     * Reports which peers are in sync. A peer may die while this method runs. The member list is read last, so that
-     * such a peer is reported as gone.
-     */
+    /** Reports which peers are in sync. Reads the members last, so that a peer that dies meanwhile counts as gone. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();

@@ -32,6 +32,7 @@ import io.weir.node.host.OpenResources;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.StateDirectory;
 import io.weir.stats.FlowStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -85,14 +86,14 @@ public final class ClusterService implements AutoCloseable {
      */
     public static Optional<ClusterService> of(Settings settings) {
         Cluster wanted = settings.control().cluster();
-        return wanted.enabled()
-                ? Optional.of(new ClusterService(
-                        wanted.nodeId()
-                                .map(NodeId::new)
-                                .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", settings.pinPath()))),
-                        AdvertisedAddress.bound(wanted),
-                        ReadyFile.isReady(settings.pinPath())))
-                : Optional.empty();
+        if (!wanted.enabled()) {
+            return Optional.empty();
+        }
+        Path pinPath = settings.pinPath();
+        NodeId self = wanted.nodeId()
+                .map(NodeId::new)
+                .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", pinPath)));
+        return Optional.of(new ClusterService(self, AdvertisedAddress.bound(wanted), ReadyFile.isReady(pinPath)));
     }
 
     private static Keyring keyring(Cluster settings) {
@@ -123,27 +124,20 @@ public final class ClusterService implements AutoCloseable {
         return keys.size();
     }
 
-    /**
-     * Starts flow replication if the settings enable it. Otherwise reports to the peers that this node does not
-     * replicate.
-     *
-     * @param parts collects the resources that must be closed later
-     */
-    public void replicate(KernelDataplane dataplane, Engine engine, OpenResources parts) {
+    /** Starts flow replication if it is enabled. Otherwise tells the peers that this node does not replicate. */
+    public void replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
         if (settings.sharesFlows()) {
             Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
             ShadowTable shadows = dataplane.shadows(proxyNames);
             ReplicaTargets targets = new ReplicaTargets(engine::report, shadows::usedAmong);
             shadows.reportUnknown(unknown -> targets.stored(unknown, engine.snapshot()));
-            ReplicationThread thread = parts.add(
-                    ReplicationThread.start(
-                            membership.self(),
-                            dataplane.ownFlows(proxyNames),
-                            shadows,
-                            settings.gossip().pushPull()),
-                    ReplicationThread::close);
+            Duration interval = settings.gossip().pushPull();
+            ReplicationThread thread =
+                    ReplicationThread.start(membership.self(), dataplane.ownFlows(proxyNames), shadows, interval);
+            resources.add(thread, ReplicationThread::close);
             flows = Optional.of(thread);
-            parts.add(new Scheduler(), Scheduler::close)
+            resources
+                    .add(new Scheduler(), Scheduler::close)
                     .loop("clustering", () -> awaitConfiguration(engine, thread, targets));
             networkChanged();
             facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
@@ -179,10 +173,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /**
-     * Starts comparing flows with all peers. The future completes when the comparison starts, or at once if replication
-     * is disabled.
-     */
+    /** Compares flows with all peers. The future completes when that starts, or at once without replication. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -246,11 +237,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /**
-     * Keeps a starting node from taking a VIP until it has fetched the cluster's configuration from its peers.
-     *
-     * @param unfetched describes the missing configuration versions (revisions); empty if nothing is missing
-     */
+    /** Keeps a starting node from taking a VIP while {@code unfetched} describes missing configuration revisions. */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -304,15 +291,17 @@ public final class ClusterService implements AutoCloseable {
         if (unfetched.isPresent()) {
             return unfetched;
         }
-        Map<NodeId, ReplicationStatus.Peer> peers = replication().peers();
-        return membership.peers().stream()
-                .filter(peer -> flows.isPresent()
-                        && !Optional.ofNullable(peers.get(peer))
-                                .map(known -> known.linked() && known.inSync())
-                                .orElse(false))
-                .findFirst()
-                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not synchronised yet")
-                .or(() -> flows.isPresent() && membership.present().size() > 1 ? orphans.obstacle() : Optional.empty());
+        if (flows.isEmpty()) {
+            return Optional.empty();
+        }
+        Map<NodeId, ReplicationStatus.Peer> links = replication().peers();
+        for (NodeId peer : membership.peers()) {
+            ReplicationStatus.Peer link = links.get(peer);
+            if (link == null || !link.linked() || !link.inSync()) {
+                return Optional.of("the connections of " + membership.nameOf(peer) + " are not synchronised yet");
+            }
+        }
+        return membership.present().size() > 1 ? orphans.obstacle() : Optional.empty();
     }
 
     private Optional<String> queryOrphans() {
@@ -323,16 +312,14 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Rereads the keyring, and returns an action that applies the new keys, seed nodes and sync settings. If the keys
-     * or their order have changed, the result also lists the old and new key names.
+     * Rereads the keyring, and prepares the change of keys, seed nodes and sync settings.
      *
      * @throws IllegalStateException if the keyring cannot be used; nothing is changed in that case
      */
     public ClusterReload reload(Cluster wanted) {
         Keyring reloaded = keyring(wanted);
-        Optional<Change> change = Optional.of(
-                        new Change("settings.cluster.keyring", keys.names(), reloaded.names(), false))
-                .filter(names -> !names.before().equals(names.after()));
+        Change names = new Change("settings.cluster.keyring", keys.names(), reloaded.names(), false);
+        Optional<Change> change = names.before().equals(names.after()) ? Optional.empty() : Optional.of(names);
         return new ClusterReload(change, () -> {
             membership.use(reloaded, wanted);
             membership.seeds(wanted.seeds());
@@ -388,7 +375,7 @@ public final class ClusterService implements AutoCloseable {
         };
     }
 
-    /** A prepared reload of the cluster settings. {@code apply} performs it. {@code change} lists any key changes. */
+    /** A prepared reload. {@code change} has the old and new key names, if the keys or their order have changed. */
     public record ClusterReload(Optional<Change> change, Runnable apply) {
 
         public static final ClusterReload NONE = new ClusterReload(Optional.empty(), () -> {});

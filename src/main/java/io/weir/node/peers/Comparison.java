@@ -2,6 +2,7 @@
 package io.weir.node.peers;
 
 import io.weir.cluster.ConfigLinks;
+import io.weir.cluster.Membership;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.config.ServedText;
 import io.weir.engine.Scheduler;
@@ -9,13 +10,16 @@ import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Hashes;
 import io.weir.model.NodeId;
+import io.weir.model.Outage;
 import io.weir.node.discovery.Discovery;
 import io.weir.policy.VipRole;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +35,7 @@ final class Comparison implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 10;
 
+    private final Membership membership;
     private final ConfigLinks links;
     private final Supplier<Desired> configuration;
     private final Supplier<Map<String, VipRole>> vipRoles;
@@ -43,13 +48,14 @@ final class Comparison implements AutoCloseable {
     private volatile String fingerprint = "";
 
     Comparison(
-            ConfigLinks links,
+            Membership membership,
             Supplier<Desired> configuration,
             Supplier<Map<String, VipRole>> vipRoles,
             Discovery discovery) {
         this.vipRoles = vipRoles;
         this.discovery = discovery;
-        this.links = links;
+        this.membership = membership;
+        this.links = membership.configs();
         this.configuration = configuration;
         scheduler.every("comparison", Duration.ofSeconds(1), this::sendFingerprint);
     }
@@ -62,7 +68,11 @@ final class Comparison implements AutoCloseable {
             fingerprint = Hashes.fingerprint(text(present));
             fingerprinted = Optional.of(present);
         }
-        List<String> roles = ownRoles();
+        List<String> roles = vipRoles.get().values().stream()
+                .map(VipRole::word)
+                .distinct()
+                .sorted()
+                .toList();
         peers.forEach(peer -> links.send(
                 peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions(), roles).bytes()));
         Map<String, String> lists = listings.update(discovery.sources(), discovery.listings(), peers, now());
@@ -71,26 +81,13 @@ final class Comparison implements AutoCloseable {
         }
     }
 
-    private List<String> ownRoles() {
-        return vipRoles.get().values().stream()
-                .map(VipRole::word)
-                .distinct()
-                .sorted()
-                .toList();
-    }
-
     List<String> rolesOf(NodeId peer) {
-        return Optional.ofNullable(peerReports.get(peer))
-                .map(ConfigFrame.Serves::roles)
-                .orElse(List.of());
+        ConfigFrame.Serves report = peerReports.get(peer);
+        return report == null ? List.of() : report.roles();
     }
 
     private static long now() {
         return System.nanoTime() / 1_000_000;
-    }
-
-    List<ListingComparison.Difference> differingTargets() {
-        return listings.differing(now());
     }
 
     private static Stream<String> text(Desired desired) {
@@ -113,21 +110,42 @@ final class Comparison implements AutoCloseable {
     }
 
     boolean lacksRevisions(NodeId peer) {
-        return Optional.ofNullable(peerReports.get(peer))
-                .filter(serves -> !serves.hasRevisions())
-                .isPresent();
+        ConfigFrame.Serves report = peerReports.get(peer);
+        return report != null && !report.hasRevisions();
     }
 
-    Stream<NodeId> differing() {
-        return peerReports.entrySet().stream()
-                .filter(peer ->
-                        !fingerprint.isEmpty() && !peer.getValue().fingerprint().equals(fingerprint))
-                .map(Map.Entry::getKey)
-                .sorted();
+    List<Outage> differingConfigurations() {
+        List<Outage> outages = new ArrayList<>();
+        new TreeMap<>(peerReports).forEach((peer, report) -> {
+            if (!fingerprint.isEmpty() && !report.fingerprint().equals(fingerprint)) {
+                String text = membership.nameOf(peer)
+                        + " has a different configuration from this node, so a failover would change the service: 'weir cluster diff' shows the differences";
+                outages.add(new Outage(Outage.Kind.CONFIG_DIFFERS, peer.name(), text));
+            }
+        });
+        return outages;
+    }
+
+    List<Outage> differingTargets() {
+        return listings.differing(now()).stream()
+                .map(
+                        found -> new Outage(
+                                Outage.Kind.TARGETS_DIFFER,
+                                found.peer().name() + " " + found.source(),
+                                membership.nameOf(found.peer()) + " and this node discover different targets from "
+                                        + found.source()
+                                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server"))
+                .toList();
+    }
+
+    Map<String, Optional<List<Change>>> differences() {
+        Map<String, Optional<List<Change>>> found = new TreeMap<>();
+        membership.peers().forEach(peer -> found.put(membership.nameOf(peer), difference(peer)));
+        return found;
     }
 
     /** Returns how the peer's configuration differs from this node's, or empty if the peer does not respond. */
-    Optional<List<Change>> difference(NodeId peer) {
+    private Optional<List<Change>> difference(NodeId peer) {
         CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
         String peerText = links.send(peer, new ConfigFrame.Show().bytes())
                 ? answer.completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS)

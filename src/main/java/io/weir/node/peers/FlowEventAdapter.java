@@ -24,19 +24,15 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                // If Weir itself reset a TCP connection, tell the peers how long the connection was idle. The idle time
-                // shows them the cause: if it is at least the idle timeout, the reset came from :on-idle :reset and not
-                // from an operator.
-                Optional<Duration> idleIfDeleted =
-                        raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
-                                ? Optional.of(end.idle())
-                                : Optional.empty();
-                record(
-                                closed.connection(),
-                                raw,
-                                closed.duration(),
-                                idleIfDeleted.orElse(Duration.ZERO),
-                                idleIfDeleted.isPresent() ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
+                Duration idle = Duration.ZERO;
+                CloseFlags flags = CloseFlags.NONE;
+                // If Weir itself reset a TCP connection, the idle time shows the peers the cause: if it is at least the
+                // idle timeout, the reset came from :on-idle :reset and not from an operator.
+                if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
+                    idle = end.idle();
+                    flags = new CloseFlags(CloseFlags.DELETED);
+                }
+                record(closed.connection(), raw, closed.duration(), idle, flags)
                         .ifPresent(flow -> listener.closed(flow, raw.nanos()));
             }
         }

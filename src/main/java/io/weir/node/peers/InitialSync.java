@@ -8,18 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a starting node from taking a VIP until it has received its peers' state, including their connections. The node
- * gives up waiting if the transfer of connections makes no progress for {@link #STALL_TIMEOUT}. A node that is excluded
- * from the cluster waits until it is admitted. The node waits only once, even if more peers join later.
- *
- * <p>Older Weir versions do not report that a transfer is still in progress. With such a peer, the node may give up too
- * early.
+ * Keeps a starting node from taking a VIP until it has its peers' state and connections, or until the transfer makes no
+ * progress for {@link #STALL_TIMEOUT}. Older Weir versions do not report progress, so the wait may end too early. A
+ * node that is excluded from the cluster waits until it is admitted. Peers that join later cause no second wait.
  */
 public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
-    /** The node stops waiting for its peers if it receives nothing for this long. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final LongSupplier nanos;
@@ -27,11 +23,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /**
-     * The last value of {@code progress}. The stall timeout restarts whenever this value changes. The value starts at
-     * -1, so the first poll counts as a change and starts the timeout. The time that the data path takes to load before
-     * that poll does not count.
-     */
+    /** The last value of {@code progress}. -1 starts the timeout at the first poll, after the data path has loaded. */
     private long progressSeen = -1;
 
     private long progressAt;
@@ -66,7 +58,7 @@ public final class InitialSync {
         if (excluded.isPresent()) {
             return excluded.map(reason -> "this node takes no part in the cluster: " + reason);
         }
-        Optional<String> why = missing.get();
+        Optional<String> awaited = missing.get();
         long now = nanos.getAsLong();
         long received = progress.getAsLong();
         if (received != progressSeen) {
@@ -74,13 +66,11 @@ public final class InitialSync {
             progressAt = now;
         }
         boolean isLate = now - progressAt >= STALL_TIMEOUT.toNanos();
-        if (isLate) {
-            why.ifPresent(reason -> LOG.warn(
-                    "cluster: this node is ready after {} s without progress, although {}",
-                    STALL_TIMEOUT.toSeconds(),
-                    reason));
+        if (isLate && awaited.isPresent()) {
+            long seconds = STALL_TIMEOUT.toSeconds();
+            LOG.warn("cluster: this node is ready after {} s without progress, although {}", seconds, awaited.get());
         }
-        done = why.isEmpty() || isLate;
-        return done ? Optional.empty() : why;
+        done = awaited.isEmpty() || isLate;
+        return done ? Optional.empty() : awaited;
     }
 }

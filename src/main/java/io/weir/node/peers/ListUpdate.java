@@ -20,32 +20,21 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files have changed on this node.
- *
- * <p>The cluster's configuration stores a copy of each list. So a list's file is needed only on the node where the
- * operator edits it. On other nodes:
- * <ul>
- * <li>The file may be older than the stored copy. The file is then ignored.
- * <li>The file may be missing, for example on a rebuilt host. The stored copy stays in use, and the reload succeeds.
- * </ul>
+ * The allow and deny lists whose files have changed on this node. The cluster's configuration stores a copy of each
+ * list, so the file is needed only where the operator edits it. If a file is older than the copy, or is missing as on a
+ * rebuilt host, the copy stays in use and the reload succeeds.
  *
  * @param changed the new content, by file
- * @param ignored one warning for each file that is older than the stored copy. There is also a warning for a missing
- *     file, but only if the stored copy came from this node
+ * @param ignored a warning for each outdated file, and for each missing file whose stored copy came from this node
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /**
-     * An update in which no file has changed. Applying it can still be useful: it copies the lists that this node uses
-     * into the cluster's configuration, if they are missing there.
-     */
+    /** No file has changed. Applying this still adds the active lists to a cluster configuration that lacks them. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Reads the files of the allow and deny lists, and compares them with the lists in use.
-     *
-     * <p>A file is stale if another node loaded the list after the file's last change. A stale file is ignored, even if
-     * it is invalid.
+     * Reads the files of the allow and deny lists, and compares them with the lists in use. A file is stale, and is
+     * ignored, if another node loaded the list after the file's last change.
      *
      * @param text the cluster's running configuration, which records which node loaded each list, and when
      * @param directory the only directory from which files may be read
@@ -58,41 +47,43 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         List<String> ignored = new ArrayList<>();
         List<ConfigError> errors = new ArrayList<>();
         active.forEach((file, present) -> {
-            Optional<StoredList> foreign = Optional.ofNullable(stored.get(file))
-                    .filter(list -> !list.node().equals(self));
             if (!SharedText.mayRead(file.toString(), directory)) {
                 return;
             }
-            if (stored.containsKey(file) && Files.notExists(file)) {
-                if (foreign.isEmpty()) {
+            StoredList copy = stored.get(file);
+            boolean isOwn = copy != null && copy.node().equals(self);
+            if (copy != null && Files.notExists(file)) {
+                if (isOwn) {
                     ignored.add(file + " does not exist, so the stored list stays active");
                 }
-                return;
-            }
-            boolean isStale =
-                    foreign.filter(list -> isOlder(file, list.readAt())).isPresent();
-            try {
-                Prefixes read = PrefixFiles.read(file);
-                if (read.equals(present)) {
-                    return;
+            } else if (copy != null && !isOwn && isOlder(file, copy.readAt())) {
+                if (!hasContent(file, present)) {
+                    ignored.add(file + " is not used, because " + copy.node()
+                            + " has loaded a newer one: to use this file, touch it and reload");
                 }
-                if (!isStale) {
-                    changed.put(file, read);
-                    return;
-                }
-            } catch (IllegalArgumentException invalid) {
-                if (!isStale) {
+            } else {
+                try {
+                    Prefixes read = PrefixFiles.read(file);
+                    if (!read.equals(present)) {
+                        changed.put(file, read);
+                    }
+                } catch (IllegalArgumentException invalid) {
                     errors.add(new ConfigError("", 0, String.valueOf(invalid.getMessage())));
-                    return;
                 }
             }
-            ignored.add(file + " is not used, because " + foreign.orElseThrow().node()
-                    + " has loaded a newer one: to use this file, touch it and reload");
         });
         if (!errors.isEmpty()) {
             throw new ConfigException("", errors);
         }
         return new ListUpdate(changed, ignored);
+    }
+
+    private static boolean hasContent(Path file, Prefixes list) {
+        try {
+            return PrefixFiles.read(file).equals(list);
+        } catch (IllegalArgumentException invalid) {
+            return false;
+        }
     }
 
     /** Whether the file was last changed before {@code time}. Uses ctime, as copying tools may preserve the mtime. */

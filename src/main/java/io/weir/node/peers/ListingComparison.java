@@ -5,6 +5,7 @@ import io.weir.engine.facts.Listing;
 import io.weir.model.Hashes;
 import io.weir.model.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -34,16 +35,8 @@ final class ListingComparison {
 
     record Difference(NodeId peer, String source) {}
 
-    /**
-     * The lists of targets that one node has recently read from one SRV name or target file.
-     *
-     * @param lastSeen for the hash of each list, the last time at which the node had that list
-     */
+    /** One node's recent lists from one source. {@code lastSeen} maps a list's hash to when the node last had it. */
     private record History(long began, Map<String, Long> lastSeen) {
-
-        History(long began) {
-            this(began, new HashMap<>());
-        }
 
         void expire(long before) {
             lastSeen.values().removeIf(time -> time < before);
@@ -65,7 +58,7 @@ final class ListingComparison {
             Own before = own.get(key);
             Listing listing = listings.getOrDefault(source, Listing.EMPTY);
             String hash = before != null && before.listing().equals(listing) ? before.hash() : hash(listing);
-            History history = before == null ? new History(now) : before.history();
+            History history = before == null ? new History(now, new HashMap<>()) : before.history();
             long window = Math.max(MIN_WINDOW_MS, 2 * refresh.toMillis());
             history.lastSeen().put(hash, now);
             history.expire(now - window);
@@ -90,7 +83,7 @@ final class ListingComparison {
     synchronized void received(NodeId peer, Map<String, String> hashes, long now) {
         hashes.forEach((source, hash) -> {
             if (own.containsKey(source)) {
-                peers.computeIfAbsent(new PeerSource(peer, source), _ -> new History(now))
+                peers.computeIfAbsent(new PeerSource(peer, source), _ -> new History(now, new HashMap<>()))
                         .lastSeen()
                         .put(hash, now);
             }
@@ -98,13 +91,15 @@ final class ListingComparison {
     }
 
     synchronized List<Difference> differing(long now) {
-        return peers.entrySet().stream()
-                .flatMap(peer -> Stream.ofNullable(own.get(peer.getKey().sourceHash()))
-                        .filter(here -> now - peer.getValue().began() >= here.windowMs()
-                                && Collections.disjoint(
-                                        here.history().lastSeen().keySet(),
-                                        peer.getValue().lastSeen().keySet()))
-                        .map(here -> new Difference(peer.getKey().peer(), here.source())))
-                .toList();
+        List<Difference> found = new ArrayList<>();
+        peers.forEach((key, history) -> {
+            Own here = own.get(key.sourceHash());
+            if (here != null
+                    && now - history.began >= here.windowMs
+                    && Collections.disjoint(here.history.lastSeen.keySet(), history.lastSeen.keySet())) {
+                found.add(new Difference(key.peer(), here.source()));
+            }
+        });
+        return found;
     }
 }

@@ -3,6 +3,7 @@ package io.weir.node.peers;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -19,28 +20,24 @@ final class OrphanWait {
     private static final Optional<String> NOT_QUERIED =
             Optional.of("the peers have not yet reported whose connections they hold");
 
-    private final Supplier<Optional<String>> ask;
+    private final Supplier<Optional<String>> query;
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
-    private boolean hasAsked;
+    private boolean hasQueried;
 
-    /**
-     * @param ask a function that queries the peers, which may take seconds. If a peer holds connections whose owner is
-     *     down, the function returns a message that explains the wait. Otherwise it returns empty
-     */
-    OrphanWait(Supplier<Optional<String>> ask) {
-        this.ask = ask;
+    /** @param query returns a message if a peer holds orphans; may take seconds */
+    OrphanWait(Supplier<Optional<String>> query) {
+        this.query = query;
     }
 
     /** Returns why the starting node must keep waiting for its peers, or empty if the wait is over. Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
-            long delay = hasAsked ? RETRY_MILLIS : 0;
-            hasAsked = true;
-            pendingQuery = CompletableFuture.supplyAsync(
-                            ask,
-                            CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start))
+            long delay = hasQueried ? RETRY_MILLIS : 0;
+            hasQueried = true;
+            Executor later = CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
+            pendingQuery = CompletableFuture.supplyAsync(query, later)
                     .exceptionally(failed -> Optional.of("cannot query the peers: " + failed));
         }
         return pendingQuery.getNow(lastResult);

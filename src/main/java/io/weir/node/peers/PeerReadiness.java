@@ -44,11 +44,7 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
                 .findFirst();
     }
 
-    /**
-     * Finds a peer that holds orphans. An orphan is a replica of a connection whose owner is dead or restarting. Peers
-     * do not pass replicas on; only the owner sends a connection to other nodes. So this node cannot get an orphan
-     * until its owner returns or another node takes the connection over.
-     */
+    /** Finds a peer that holds replicas of connections whose owner is dead or restarting; see {@link OrphanWait}. */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));
         flows.peers().forEach((peer, link) -> {

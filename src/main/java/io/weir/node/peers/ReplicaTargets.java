@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 /**
  * Prepares this node to take over replicated TCP connections to targets that it does not know. This node may not have
@@ -69,10 +68,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         return byProxy;
     }
 
-    /**
-     * Adds the flows' targets to {@code targets}. A proxy may have targets without a port of their own, which use the
-     * VIP's port. Such a target is added with port 0.
-     */
+    /** Adds the flows' targets to {@code targets}. A target that has no port, and so uses the VIP's, gets port 0. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -94,10 +90,9 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
 
     /** Sends the targets to the engine. Omits loopback and link-local addresses, whose meaning depends on the host. */
     private void report(Set<Endpoint> targets) {
-        Set<Endpoint> shared = targets.stream()
-                .filter(target ->
-                        !target.address().isLoopback() && !target.address().isLinkLocal())
-                .collect(Collectors.toSet());
+        Set<Endpoint> shared = new HashSet<>(targets);
+        shared.removeIf(
+                target -> target.address().isLoopback() || target.address().isLinkLocal());
         if (!shared.isEmpty()) {
             engine.accept(new Event.ReplicasStored(shared));
         }

@@ -47,10 +47,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /**
-     * Host names that the configuration may use even if DNS cannot resolve them. A rollback adds its host names here,
-     * so that the rollback works while DNS is down.
-     */
+    /** Host names that need not resolve. A rollback adds its names, so that it works while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -73,12 +70,8 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Saves to disk what the node needs for its next start:
-     * <ul>
-     * <li>the running configuration revision
-     * <li>the revision's optional host names that DNS cannot resolve at present
-     * <li>the allow and deny lists that the revision refers to, unless its text already includes their entries
-     * </ul>
+     * Saves what the next start needs: the running revision, its optional host names that do not resolve at present,
+     * and those allow and deny lists whose entries are not in the revision's text.
      */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
@@ -87,10 +80,8 @@ final class RevisionRunner implements Runner {
         Set<String> hosts = hosts(desired);
         hosts.retainAll(optionalHosts);
         optionalHosts = unresolved.apply(hosts);
-        optionalHosts.forEach(host -> LOG.warn(
-                "revision {} runs although DNS has no address for {}",
-                revision.header().number(),
-                host));
+        int number = revision.header().number();
+        optionalHosts.forEach(host -> LOG.warn("revision {} runs although DNS has no address for {}", number, host));
         files.markRunning(revision, optionalHosts);
     }
 
@@ -172,8 +163,8 @@ final class RevisionRunner implements Runner {
         Map<DataPathCounts.Place, DataPathCounts.Connections> connections = counts.connections();
         Map<String, Long> stranded = new HashMap<>();
         for (Snapshot.ProxyStatus status : engine.status().proxies()) {
-            Set<Destination> kept = Stream.ofNullable(
-                            nextProxies.get(status.proxy().name()))
+            String name = status.proxy().name();
+            Set<Destination> kept = Stream.ofNullable(nextProxies.get(name))
                     .flatMap(Proxy::targets)
                     .map(Target::destination)
                     .collect(Collectors.toSet());
@@ -182,7 +173,7 @@ final class RevisionRunner implements Runner {
                     .map(target -> new DataPathCounts.Place(status.number(), target.index()))
                     .distinct()
                     .flatMap(place -> Stream.ofNullable(connections.get(place)))
-                    .forEach(count -> stranded.merge(status.proxy().name(), count.active(), Long::sum));
+                    .forEach(count -> stranded.merge(name, count.active(), Long::sum));
         }
         return stranded;
     }
@@ -191,8 +182,8 @@ final class RevisionRunner implements Runner {
     public Optional<String> run(Revision revision) {
         try {
             Desired before = present();
-            Desired desired = checked.filter(known ->
-                            known.id().equals(revision.id()) && known.own().equals(before.settings()))
+            Desired desired = checked.filter(
+                            last -> last.id.equals(revision.id()) && last.own.equals(before.settings()))
                     .map(Checked::desired)
                     .orElseGet(() -> read(revision, before.settings()));
             checked = Optional.empty();

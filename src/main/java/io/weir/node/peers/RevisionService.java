@@ -23,6 +23,7 @@ import io.weir.model.Plural;
 import io.weir.probe.NameResolver.Result;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -33,7 +34,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,31 +127,25 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(isDryRun, () -> {
             requireConfirmed();
             History history = view.history();
-            if (draft.parent()
-                    .filter(parent -> !parent.isEmpty() || history.head().isPresent())
-                    .filter(parent -> history.called(parent).isEmpty()
-                            || !history.called(parent).equals(history.head()))
-                    .isPresent()) {
+            Optional<Header> head = history.head();
+            Optional<String> parent = draft.parent().filter(name -> !name.isEmpty() || head.isPresent());
+            if (parent.isPresent()
+                    && (head.isEmpty() || !history.called(parent.get()).equals(head))) {
                 throw refused(
                         draft.name() + " was made from an earlier revision than "
-                                + history.head().map(Header::number).orElse(0)
+                                + head.map(Header::number).orElse(0)
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // Check that the current revision is readable, because it is restored if the change is not confirmed.
-                read(Optional.of(history.head()
-                        .orElseThrow(
-                                () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
-                        .id()));
+                if (head.isEmpty()) {
+                    throw refused("the first revision has no predecessor to roll back to: omit --confirm");
+                }
+                read(head.map(Header::id)); // must be readable, because it is restored if the change is not confirmed
             }
-            RevisionTexts.Built built =
-                    texts.written(draft.text(), draft.name(), history.head().flatMap(head -> replica.read(head.id())));
-            return new Request(
-                    built.text(),
-                    built.desired(),
-                    draft.name() + ": " + summary(built.desired()),
-                    draft.confirmSeconds(),
-                    Purpose.CHANGE);
+            RevisionTexts.Built built = texts.written(
+                    draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
+            String note = draft.name() + ": " + summary(built.desired());
+            return new Request(built.text(), built.desired(), note, draft.confirmSeconds(), Purpose.CHANGE);
         });
     }
 
@@ -163,13 +157,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Result rollback(Optional<String> name, boolean isDryRun, int confirmSeconds) {
         return propose(isDryRun, () -> {
             Revision earlier = read(name.or(() -> Optional.of(previous().id())));
-            String called = "revision " + earlier.header().number();
-            return new Request(
-                    earlier.text(),
-                    runner.read(earlier.text(), called),
-                    "back to " + called,
-                    confirmSeconds,
-                    view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.ROLLBACK);
+            String label = "revision " + earlier.header().number();
+            Desired desired = runner.read(earlier.text(), label);
+            Purpose purpose = view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.CHANGE;
+            return new Request(earlier.text(), desired, "back to " + label, confirmSeconds, purpose);
         });
     }
 
@@ -195,21 +186,16 @@ public final class RevisionService implements Revisions, AutoCloseable {
     @Override
     public Result confirm() {
         return propose(false, () -> {
+            Optional<Header> head = view.history().head();
             if (view.deadline().isEmpty() && view.history().lost().isEmpty()) {
-                throw refused("no revision is waiting for confirmation"
-                        + view.history()
-                                .head()
-                                .filter(Header::isByTimer)
-                                .map(head -> " any more: " + head.origin().note() + " in time")
-                                .orElse(""));
+                String detail = head.filter(Header::isByTimer)
+                        .map(rollback -> " any more: " + rollback.origin().note() + " in time")
+                        .orElse("");
+                throw refused("no revision is waiting for confirmation" + detail);
             }
-            Revision head = read(view.history().head().map(Header::id));
-            return new Request(
-                    head.text(),
-                    runner.present(),
-                    "revision " + head.header().number() + " is confirmed",
-                    0,
-                    Purpose.SETTLEMENT);
+            Revision newest = read(head.map(Header::id));
+            String note = "revision " + newest.header().number() + " is confirmed";
+            return new Request(newest.text(), runner.present(), note, 0, Purpose.SETTLEMENT);
         });
     }
 
@@ -217,8 +203,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     public Result change(UnaryOperator<Desired> change) {
         return propose(false, () -> {
             requireChangeable();
-            RevisionTexts.Built built = texts.changed(change.apply(runner.present()));
-            return new Request(built.text(), built.desired(), summary(built.desired()), 0, Purpose.CHANGE);
+            Desired desired = change.apply(runner.present());
+            return new Request(texts.changed(desired), desired, summary(desired), 0, Purpose.CHANGE);
         });
     }
 
@@ -239,7 +225,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private enum Purpose {
         CHANGE,
-        ROLLBACK,
         /** Confirms the newest revision, or restores a discarded one. This settles any conflict from a partition. */
         SETTLEMENT
     }
@@ -257,12 +242,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 request = requestSupplier.get();
                 Revision revision = revision(request);
                 RevisionRunner.requireSendable(revision);
-                if (request.purpose() != Purpose.SETTLEMENT
-                        && view.history()
-                                .head()
-                                .filter(head ->
-                                        head.content().equals(revision.header().content()))
-                                .isPresent()) {
+                Optional<String> content = view.history().head().map(Header::content);
+                if (request.purpose() == Purpose.CHANGE
+                        && content.equals(Optional.of(revision.header().content()))) {
                     return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
                 }
                 outcome = agreement.propose(revision, isDryRun, now());
@@ -276,15 +258,11 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Revision revision(Request request) {
         History history = view.history();
-        return Revision.of(
-                history.head(),
-                new Origin(Author.present(), self, System.currentTimeMillis(), request.note()),
-                request.confirmSeconds(),
-                history.lost().stream()
-                        .filter(_ -> request.purpose() == Purpose.SETTLEMENT)
-                        .map(Header::id)
-                        .toList(),
-                request.text());
+        Origin origin = new Origin(Author.present(), self, System.currentTimeMillis(), request.note());
+        List<String> settled = request.purpose() == Purpose.SETTLEMENT
+                ? history.lost().stream().map(Header::id).toList()
+                : List.of();
+        return Revision.of(history.head(), origin, request.confirmSeconds(), settled, request.text());
     }
 
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
@@ -310,19 +288,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
         }
         String nodes = Plural.of(
                 outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
-        String message = isDryRun
-                ? nodes + " can run it"
-                : "revision " + revision.number() + " is active on " + nodes
-                        + outcome.silent().stream()
-                                .map(peer -> "; " + peer + " has not answered")
-                                .collect(Collectors.joining())
-                        + outcome.failures().stream()
-                                .map(failure -> "; it has failed on " + failure)
-                                .collect(Collectors.joining())
-                        + (revision.confirmSeconds() > 0
-                                ? "; it is rolled back in " + revision.confirmSeconds()
-                                        + " s unless 'weir confirm' follows"
-                                : "");
+        StringJoiner report = new StringJoiner("; ").add("revision " + revision.number() + " is active on " + nodes);
+        outcome.silent().forEach(peer -> report.add(peer + " has not answered"));
+        outcome.failures().forEach(failure -> report.add("it has failed on " + failure));
+        if (revision.confirmSeconds() > 0) {
+            report.add("it is rolled back in " + revision.confirmSeconds() + " s unless 'weir confirm' follows");
+        }
+        String message = isDryRun ? nodes + " can run it" : report.toString();
         if (!outcome.failures().isEmpty()) {
             throw refused(message);
         }
@@ -388,8 +360,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
                         .map(refusal -> "a peer runs a revision that this node cannot run: " + refusal.text());
     }
 
-    private static RefusedException refused(String why) {
-        return new RefusedException(Reason.NOT_NOW, why);
+    private static RefusedException refused(String message) {
+        return new RefusedException(Reason.NOT_NOW, message);
     }
 
     @Override

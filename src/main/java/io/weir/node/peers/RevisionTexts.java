@@ -40,10 +40,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /**
-     * Throws if an allow or deny list is corrupt. Without this check, corruption could go unnoticed until a restart,
-     * because a running node skips decoding a list whose checksum is unchanged.
-     */
+    /** Throws if a list is corrupt. A running node would not notice, as it skips lists with an unchanged checksum. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
@@ -53,7 +50,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /** Edits the text of the running revision so that it yields the given configuration. */
-    Built changed(Desired after) {
+    String changed(Desired after) {
         String text = running();
         List<StoredList> lists = used(after, StoredList.in(text, ""));
         String patched = SharedText.changed(
@@ -61,7 +58,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
                 runner.present(),
                 after,
                 candidate -> runner.read(StoredList.attach(candidate, lists), ""));
-        return new Built(StoredList.attach(patched, lists), after);
+        return StoredList.attach(patched, lists);
     }
 
     /** Returns the text of the running revision, with new content for the given allow and deny lists. */

@@ -15,7 +15,6 @@ import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.NodeId;
-import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
 import io.weir.node.discovery.Discovery;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -49,11 +47,9 @@ public final class SharedConfiguration implements AutoCloseable {
     /**
      * Create this object after the first configuration has been applied, and before the node joins its cluster.
      *
-     * @param own the configuration in the node's file
      * @param engine applies changes to this node only, without replicating them to the cluster
      */
     public SharedConfiguration(
-            Desired own,
             Optional<StoredRevisions> start,
             Optional<ClusterService> cluster,
             EngineOperations engine,
@@ -61,12 +57,11 @@ public final class SharedConfiguration implements AutoCloseable {
             Supplier<Map<String, VipRole>> vipRoles,
             Discovery discovery,
             DataPathCounts counts) {
-        start.ifPresent(stored -> stored.storeFirst(own));
         this.cluster = cluster;
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
-        this.comparison = membership.map(members -> new Comparison(
-                members.configs(), () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
+        this.comparison = membership.map(members ->
+                new Comparison(members, () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
         String self = membership
                 .map(members -> members.nameOf(members.self()))
                 .or(NodeNames::ofThisHost)
@@ -125,16 +120,9 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /**
-     * Maps the name of each live peer to the differences between its configuration and this node's. The value is an
-     * empty Optional if the peer does not respond.
-     */
+    /** Returns how each live peer's configuration differs, by peer name. A value is empty if the peer is silent. */
     public Map<String, Optional<List<Change>>> differences() {
-        Map<String, Optional<List<Change>>> found = new TreeMap<>();
-        membership.ifPresent(members -> members.peers()
-                .forEach(peer ->
-                        found.put(members.nameOf(peer), comparison.orElseThrow().difference(peer))));
-        return found;
+        return comparison.map(Comparison::differences).orElse(Map.of());
     }
 
     /** Returns the VRRP roles that a live peer last reported; empty if they are unknown. */
@@ -144,34 +132,11 @@ public final class SharedConfiguration implements AutoCloseable {
 
     /** Registers the detectors for configuration mismatches between nodes, and for problems with revisions. */
     public void addOutages(OutageWatch watch) {
-        comparison.ifPresent(peers -> watch.add(
-                        Kind.CONFIG_DIFFERS,
-                        () -> peers.differing().map(this::differs).toList())
-                .add(
-                        Kind.TARGETS_DIFFER,
-                        () -> peers.differingTargets().stream()
-                                .map(this::differs)
-                                .toList()));
+        comparison.ifPresent(peers -> watch.add(Kind.CONFIG_DIFFERS, peers::differingConfigurations)
+                .add(Kind.TARGETS_DIFFER, peers::differingTargets));
         revisions.ifPresent(service -> watch.addSingle(Kind.REVISION_REFUSED, () -> refusal(service.view()))
                 .addSingle(Kind.REVISION_FORK, () -> fork(service.view()))
                 .addSingle(Kind.REVISION_UNCONFIRMED, () -> unconfirmed(service)));
-    }
-
-    private Outage differs(NodeId peer) {
-        return new Outage(
-                Kind.CONFIG_DIFFERS,
-                peer.name(),
-                membership.orElseThrow().nameOf(peer)
-                        + " has a different configuration from this node, so a failover would change the service: 'weir cluster diff' shows the differences");
-    }
-
-    private Outage differs(ListingComparison.Difference difference) {
-        return new Outage(
-                Kind.TARGETS_DIFFER,
-                difference.peer().name() + " " + difference.source(),
-                membership.orElseThrow().nameOf(difference.peer()) + " and this node discover different targets from "
-                        + difference.source()
-                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server");
     }
 
     private static Optional<String> refusal(Agreement.View view) {
@@ -203,22 +168,18 @@ public final class SharedConfiguration implements AutoCloseable {
      */
     public String invite(Path file) {
         Settings settings = engine.status().settings().orElseThrow();
-        Path keyring = settings.control()
-                .cluster()
-                .keyringFile()
-                .filter(_ -> membership.isPresent())
-                .orElseThrow(() -> new RefusedException(
-                        RefusedException.Reason.NOT_NOW,
-                        "only a node with a :cluster and a :keyring-file can invite another"));
+        Optional<Path> keyring = settings.control().cluster().keyringFile();
+        if (membership.isEmpty() || keyring.isEmpty()) {
+            throw new RefusedException(
+                    RefusedException.Reason.NOT_NOW,
+                    "only a node with a :cluster and a :keyring-file can invite another");
+        }
         PeerAddress self = membership.orElseThrow().address();
         String text = ConfigFile.text(file);
-        String welcome = ConfigFile.text(keyring) + "\0"
-                + SharedText.forPeer(
-                        text,
-                        PrefixFiles.unread(() -> ConfigFile.parse(text, file.toString()))
-                                .settings(),
-                        new Cluster.Seed(self.host(), self.port()),
-                        KEYRING);
+        String keys = ConfigFile.text(keyring.get());
+        Desired written = PrefixFiles.unread(() -> ConfigFile.parse(text, file.toString()));
+        Cluster.Seed seed = new Cluster.Seed(self.host(), self.port());
+        String welcome = keys + "\0" + SharedText.forPeer(text, written.settings(), seed, KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
                 + membership.orElseThrow().configs().invite(welcome.getBytes(StandardCharsets.UTF_8))
                 + RoutedSources.placeholders(settings.sourceNetworks());

@@ -101,19 +101,20 @@ public record StoredRevisions(
             if (!refusals.isEmpty()) {
                 throw refusals.getFirst();
             }
-            Optional<Revision> first =
-                    Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
-            Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
-                    .orElse(own);
+            if (own.proxies().isEmpty()) {
+                return new StoredRevisions(files, lists, Optional.empty(), own, Set.of());
+            }
+            Revision plain = first(own, file);
+            Desired desired = read(plain, own.settings(), lists, Map.of());
             // Embed the allow and deny lists in the revision. Do not record which node read each list's file, because
             // all nodes must build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
-            first = first.map(plain -> Revision.of(
-                    Optional.empty(), plain.header().origin(), 0, List.of(), StoredList.attach(plain.text(), stored)));
-            first.ifPresent(RevisionRunner::requireSendable);
-            return new StoredRevisions(files, lists, first, desired, Set.of());
+            String text = StoredList.attach(plain.text(), stored);
+            Revision first = Revision.of(Optional.empty(), plain.header().origin(), 0, List.of(), text);
+            RevisionRunner.requireSendable(first);
+            return new StoredRevisions(files, lists, Optional.of(first), desired, Set.of());
         } catch (IOException unreadable) {
             throw new IllegalStateException(
                     "cannot read the revisions in " + directory + " (" + unreadable.getMessage()
@@ -123,18 +124,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the node would start with an older configuration revision than the one that it ran last.
-     *
-     * <p>If {@code record} is missing or unreadable, the last revision is unknown. This method then throws in two
-     * cases:
-     * <ul>
-     * <li>The record is missing, and a revision newer than {@code start} is damaged. The node may have run that
-     *     revision.
-     * <li>The record is unreadable, and there is no revision to start with.
-     * </ul>
-     *
-     * @param start the revision that the node would start with
-     * @param record stores which revision the node ran last
+     * Throws if {@code start} is older than the revision that the node ran last. If {@code record} does not name that
+     * revision, throws if a newer revision than {@code start} is damaged, because the node may have run it. Also throws
+     * if the record is unreadable and there is no revision to start with.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -142,29 +134,23 @@ public record StoredRevisions(
         Optional<RunRecord.Entry> lost = files.last()
                 .filter(last -> last.number() >= number
                         && files.history().get(last.id()).isEmpty());
-        if (start.isEmpty()
-                && files.last().isEmpty()
-                && damaged.isEmpty()
-                && !record.files().isEmpty()) {
-            throw new IllegalStateException("this node does not start with an older configuration than it had, and "
-                    + directory
-                    + " has no revision: copy that directory from a peer or a backup. To start with the node's"
-                    + " file and fetch the rest from the peers, remove "
-                    + record.files().stream().map(Path::toString).collect(Collectors.joining(" ")));
-        }
-        if (lost.isEmpty() && (files.last().isPresent() || damaged.isEmpty())) {
+        String problem;
+        if (lost.isPresent() || (files.last().isEmpty() && !damaged.isEmpty())) {
+            Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
+            problem = needed + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
+                    + ": copy that file";
+        } else if (start.isEmpty() && files.last().isEmpty() && !record.files().isEmpty()) {
+            problem = directory + " has no revision: copy that directory";
+        } else {
             return;
         }
-        Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
-        throw new IllegalStateException(
-                "this node does not start with an older configuration than it had, and " + needed
-                        + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
-                        + ": copy that file from a peer or a backup. To start with "
-                        + (number > 0 ? "revision " + number : "the node's file")
-                        + " and fetch the rest from the peers, remove "
-                        + Stream.concat(damaged.stream(), record.files().stream())
-                                .map(Path::toString)
-                                .collect(Collectors.joining(" ")));
+        String toRemove = Stream.concat(damaged.stream(), record.files().stream())
+                .map(Path::toString)
+                .collect(Collectors.joining(" "));
+        throw new IllegalStateException("this node does not start with an older configuration than it had, and "
+                + problem + " from a peer or a backup. To start with "
+                + (number > 0 ? "revision " + number : "the node's file")
+                + " and fetch the rest from the peers, remove " + toRemove);
     }
 
     private static Set<String> optionalHosts(RevisionFiles files, Header start, Desired desired) {
@@ -219,7 +205,7 @@ public record StoredRevisions(
     }
 
     /** Stores the first configuration revision. Call this after applying it, so that a faulty one is never stored. */
-    void storeFirst(Desired own) {
+    public void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {
                 files.stage(revision.get());

@@ -2,6 +2,7 @@ package io.weir.node.problems;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Outage;
@@ -16,7 +17,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
@@ -46,18 +46,13 @@ public final class BackupTraffic {
         this.counts = counts;
     }
 
-    /**
-     * @param roles this node's VRRP role (such as master or backup), by the name of the VRRP instance
-     * @param now the current time in milliseconds since 1970
-     */
+    /** {@code roles} has this node's role in each VRRP instance. {@code now} is in milliseconds since 1970. */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
         boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= SETTLING_MS);
         Map<Integer, IpAddress> foreign = hasSettled ? foreignVips(snapshot, roles, host) : Map.of();
         if (!foreign.isEmpty()) {
-            IntPredicate isLocal =
-                    index -> Optional.ofNullable(snapshot.targets().get(index))
-                            .filter(target -> host.has(target.address()))
-                            .isPresent();
+            Map<Integer, Endpoint> targets = snapshot.targets();
+            IntPredicate isLocal = index -> targets.get(index) instanceof Endpoint target && host.has(target.address());
             busy(foreign, isLocal).forEach(vip -> lastTraffic.put(vip, now));
         }
         watched = foreign.keySet();
@@ -76,11 +71,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Finds the proxies whose VIP is on another node, and maps each proxy's number to that VIP.
-     *
-     * <p>Normally a VIP is on another node if no interface of this host has it. The exception is a VIP outside the
-     * local subnets: it may be routed to the VRRP master without being on an interface. If this node is the master of
-     * any VRRP instance, such a VIP may be its own, and is not returned.
+     * Returns the VIPs that other nodes hold, by proxy number: those on no interface of this host. If this node is the
+     * master of any VRRP instance, VIPs outside the local subnets are omitted, as they may be routed here.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -122,11 +114,10 @@ public final class BackupTraffic {
         });
         targets.removeAll(shared);
         Map<Integer, Long> packetsNow = new HashMap<>();
-        counts.targets(targets)
-                .forEach((target, traffic) -> packetsNow.put(
-                        target,
-                        traffic.forward().packets()
-                                + (isLocal.test(target) ? 0 : traffic.reverse().packets())));
+        counts.targets(targets).forEach((target, traffic) -> {
+            long replies = isLocal.test(target) ? 0 : traffic.reverse().packets();
+            packetsNow.put(target, traffic.forward().packets() + replies);
+        });
         Map<Place, Long> openedNow = new HashMap<>();
         Set<IpAddress> busy = new HashSet<>();
         connections.forEach((place, count) -> {

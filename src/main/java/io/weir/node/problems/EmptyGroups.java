@@ -4,13 +4,17 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
 import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Weights.Reason;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Finds groups without a usable target. Reports one problem per proxy, which may have thousands of groups. */
 public final class EmptyGroups {
@@ -34,22 +38,20 @@ public final class EmptyGroups {
         if (!hasLastResort(group)) {
             return false; // a shortcut for the usual case, because this runs every second for each group
         }
-        List<IpAddress> vips = proxy.proxy().listen().addresses();
-        boolean isTranslated = proxy.proxy().crossesFamilies()
-                && group.stream()
-                                .flatMap(target -> target.endpoint().stream())
-                                .map(endpoint -> endpoint.address().family())
-                                .distinct()
-                                .count()
-                        == 1;
+        Set<Family> vipFamilies = proxy.proxy().listen().addresses().stream()
+                .map(IpAddress::family)
+                .collect(Collectors.toSet());
+        long targetFamilies =
+                group.stream().flatMap(EmptyGroups::family).distinct().count();
+        boolean isTranslated = proxy.proxy().crossesFamilies() && targetFamilies == 1;
         return group.stream()
-                .filter(target -> vips.isEmpty()
-                        || isTranslated
-                        || target.endpoint().stream()
-                                .allMatch(endpoint -> vips.stream()
-                                        .anyMatch(vip -> vip.family()
-                                                == endpoint.address().family())))
-                .anyMatch(EmptyGroups::isLastResort);
+                .filter(EmptyGroups::isLastResort)
+                .anyMatch(target ->
+                        vipFamilies.isEmpty() || isTranslated || family(target).allMatch(vipFamilies::contains));
+    }
+
+    private static Stream<Family> family(TargetStatus target) {
+        return target.endpoint().stream().map(endpoint -> endpoint.address().family());
     }
 
     private static boolean hasLastResort(List<TargetStatus> group) {
@@ -68,7 +70,7 @@ public final class EmptyGroups {
 
     private static Outage outage(ProxyStatus proxy, Set<ProxyTarget> localFaults) {
         String name = proxy.proxy().name();
-        Map<String, List<TargetStatus>> groups = new LinkedHashMap<>();
+        SequencedMap<String, List<TargetStatus>> groups = new LinkedHashMap<>();
         groups.put(name, proxy.targets());
         proxy.routes()
                 .forEach(route ->
@@ -76,21 +78,16 @@ public final class EmptyGroups {
         proxy.sniRoutes()
                 .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
         groups.values().removeIf(group -> !hasNoUsableTarget(proxy, group));
-        Map.Entry<String, List<TargetStatus>> first =
-                groups.entrySet().iterator().next();
+        Map.Entry<String, List<TargetStatus>> first = groups.firstEntry();
         String where =
                 first.getKey() + (groups.size() > 1 ? " (and " + (groups.size() - 1) + " more of its groups)" : "");
         boolean isCutOff = first.getValue().stream()
                 .allMatch(target -> target.endpoint()
                         .filter(endpoint -> localFaults.contains(new ProxyTarget(name, endpoint)))
                         .isPresent());
-        return new Outage(
-                Outage.Kind.NO_TARGET,
-                name,
-                isCutOff
-                        ? "this host has no route or link to any target of " + where
-                                + ": see 'ip route' and 'ip link' here"
-                        : "every target of " + where + " has failed or is out of service: 'weir health " + name
-                                + "' shows why");
+        String text = isCutOff
+                ? "this host has no route or link to any target of " + where + ": see 'ip route' and 'ip link' here"
+                : "every target of " + where + " has failed or is out of service: 'weir health " + name + "' shows why";
+        return new Outage(Outage.Kind.NO_TARGET, name, text);
     }
 }

@@ -31,11 +31,8 @@ import java.util.stream.Collectors;
  * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because their
  * source address differs from that of the clients' connections. Not thread-safe.
  *
- * <p>This class reads failed connections from the {@link FailureLog}. It needs each connection's protocol and start
- * time, which the data path's counters do not record.
- *
- * <p>UDP is ignored. One UDP request and its reply do not count as a successful connection. A working UDP proxy could
- * therefore appear to have only failures.
+ * <p>The failures come from the {@link FailureLog}, because the data path's counters lack the protocol and start time.
+ * UDP is ignored: one request and its reply do not count as a success, so a working proxy could show only failures.
  */
 public final class FailingProxies {
 
@@ -47,16 +44,10 @@ public final class FailingProxies {
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /**
-     * A failed connection is ignored once it is older than this. Its age counts from the start of the connection. If
-     * its handshake timed out, {@code :syn-timeout-sec} is added to this limit.
-     */
+    /** Failures are ignored this long after the connection began, plus {@code :syn-timeout-sec} if it timed out. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /**
-     * Reading the connection counters is slow. So the pause between two reads is this duration times the number of
-     * counters. For example, a node with 16,000 targets reads its counters every 8 seconds.
-     */
+    /** Reading the counters is slow, so the pause between reads grows with their number: 8 s for 16,000 targets. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -68,12 +59,8 @@ public final class FailingProxies {
     private Duration pause = Duration.ZERO;
 
     /**
-     * What is known about one proxy's successful connections.
-     *
-     * @param opened the total number of successful connections
-     * @param since the cutoff time: failed connections that began earlier are ignored. The cutoff moves to the current
-     *     time whenever {@code opened} changes. If this host loses the VIP, the cutoff moves to the time of the loss
-     *     plus {@link #AFTER_FAILOVER}
+     * @param opened the total number of a proxy's successful connections
+     * @param since failed connections that began earlier are ignored. Advances after a success or the loss of the VIP
      * @param reportFrom the earliest time at which the proxy may be reported as failing
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
@@ -107,7 +94,7 @@ public final class FailingProxies {
                 .collect(Collectors.groupingBy(failed -> failed.proxy().orElse("")));
         return watched.stream()
                 .filter(status ->
-                        fails(status, recent.getOrDefault(status.proxy().name(), List.of())))
+                        isFailing(status, recent.getOrDefault(status.proxy().name(), List.of())))
                 .map(status -> outage(status.proxy()))
                 .toList();
     }
@@ -132,12 +119,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Forgets a proxy's failed connections if this host has lost the proxy's VIP. Normally a successful connection
-     * clears the warning about the proxy, but this host gets no more connections to that VIP. Without this method, the
-     * warning would stay until the failures are too old.
-     *
-     * <p>This method watches the host's addresses, because the node may not know its VRRP roles. A lost address is then
-     * the only sign of a failover.
+     * Forgets a proxy's failures if this host has lost the VIP, because no successful connection will come to clear the
+     * warning. Watches the host's addresses, because the node may not know its VRRP roles.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =
@@ -153,7 +136,7 @@ public final class FailingProxies {
         }
     }
 
-    private boolean fails(ProxyStatus status, List<FailedConnection> recent) {
+    private boolean isFailing(ProxyStatus status, List<FailedConnection> recent) {
         Progress progress = byProxy.get(status.number());
         // Failure.INCOMPLETE means that a target answered the SYN, but the client never sent its ACK. This happens to
         // healthy targets in a spoofed SYN flood. So do not report the proxy if any recent failure is INCOMPLETE.

@@ -16,10 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Finds interfaces on which IP forwarding is needed but disabled. A NAT proxy needs IP forwarding to reach targets on
- * other hosts.
- */
+/** Finds interfaces on which IP forwarding is disabled, although a NAT proxy needs it to reach other hosts. */
 public final class ForwardingOff {
 
     private volatile Optional<String> totalFailure = Optional.empty();
@@ -46,10 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a message if disabled IP forwarding breaks all proxies. Such a failure makes the node give up its VIPs.
-     *
-     * <p>Returns empty if some proxies still work. Giving up the VIPs might not help in that case, because the peer may
-     * have the same problem.
+     * Returns a message if disabled IP forwarding breaks all proxies; the node then gives up its VIPs. If some proxies
+     * still work, the node keeps the VIPs, because the peer may have the same problem.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

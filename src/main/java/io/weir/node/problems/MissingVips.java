@@ -1,6 +1,7 @@
 package io.weir.node.problems;
 
 import io.weir.engine.Snapshot;
+import io.weir.linux.files.LineFile;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
@@ -9,7 +10,6 @@ import io.weir.model.Settings;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.UnansweredAddresses;
-import io.weir.node.problems.VipOwnerRecord.Holding;
 import io.weir.policy.VipRole;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,36 +35,68 @@ import java.util.stream.Collectors;
  */
 public final class MissingVips {
 
+    private static final String VERSION = "version 1";
+
     private final BooleanSupplier hasVrrpSocket;
     private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
-    private final VipOwnerRecord stored;
-    private final Map<IpAddress, Holding> held;
+    private final LineFile file;
+    private final Map<IpAddress, Holding> held = new TreeMap<>();
 
     /** Whether a VRRP daemon was ever seen. If so, this host is assumed to have a peer even after the daemon stops. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
 
+    /** @param masters the VRRP instances in the master state, each written as "TIME_OF_BECOMING_MASTER NAME" */
+    private record Holding(String interfaceName, Set<String> masters) {}
+
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
      * @param unanswered selects the addresses for which no neighbour answers
+     * @param file stores this host's VIPs, so that a lost VIP is noticed after a restart
+     * @param isResumed whether an earlier process left the data path attached; if not, the file is stale and ignored
      */
     public MissingVips(
             BooleanSupplier hasVrrpSocket,
             BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered,
-            VipOwnerRecord stored) {
+            LineFile file,
+            boolean isResumed) {
         this.hasVrrpSocket = hasVrrpSocket;
         this.unanswered = unanswered;
-        this.stored = stored;
-        this.held = new TreeMap<>(stored.read());
+        this.file = file;
+        List<String> lines = file.lines();
+        if (isResumed && lines.indexOf(VERSION) == 0) {
+            restore(lines.subList(1, lines.size()));
+        }
+    }
+
+    private void restore(List<String> lines) {
+        try {
+            for (String line : lines) {
+                List<String> words = List.of(line.split("\t", -1));
+                Set<String> masters = Set.copyOf(words.subList(2, words.size()));
+                held.put(IpAddress.parse(words.getFirst()), new Holding(words.get(1), masters));
+            }
+        } catch (IllegalArgumentException | IndexOutOfBoundsException damaged) {
+            held.clear();
+        }
+    }
+
+    /** Writes the version, and then a line for each VIP: address, interface and master instances, separated by tabs. */
+    private void store(HostAddresses host) {
+        List<String> lines = new ArrayList<>(List.of(VERSION));
+        held.forEach((vip, last) -> {
+            if (host.isOnLink(vip)) { // a routed VIP works unassigned, so the next start must not report it as lost
+                lines.add((vip + "\t" + last.interfaceName() + "\t" + String.join("\t", last.masters())).strip());
+            }
+        });
+        file.update(lines, "the next start will not notice a lost VIP");
     }
 
     /** @param reported the roles that keepalived reported, by VRRP instance */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> reported, HostAddresses host) {
-        if (reported.isEmpty()
-                && snapshot.settings()
-                        .filter(settings -> settings.bgp().enabled())
-                        .isPresent()) {
+        Settings settings = snapshot.settings().orElse(Settings.DEFAULT);
+        if (reported.isEmpty() && settings.bgp().enabled()) {
             return List.of(); // with BGP, the VIPs are routed to this host and need not be assigned to it
         }
         boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
@@ -78,7 +110,7 @@ public final class MissingVips {
                 .filter(role -> role.getValue() instanceof VipRole.Master)
                 .map(role -> role.getValue().since() + " " + role.getKey())
                 .collect(Collectors.toSet());
-        boolean isAlone = roles.isEmpty() && isAlone(snapshot.settings().orElse(Settings.DEFAULT));
+        boolean isAlone = roles.isEmpty() && isAlone(settings);
         boolean needsAll = isAlone || (!roles.isEmpty() && masters.size() == roles.size());
         Map<IpAddress, String> vips = vips(snapshot);
         held.keySet().retainAll(vips.keySet());
@@ -98,16 +130,11 @@ public final class MissingVips {
             }
         });
         if (roles.isEmpty() && !isAlone) {
-            unanswered
-                    .apply(vips.keySet(), host)
-                    .forEach(vip ->
-                            outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
+            for (IpAddress vip : unanswered.apply(vips.keySet(), host)) {
+                outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip)));
+            }
         }
-        Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // After a restart, a saved VIP is reported as lost if the host no longer has it. That would be wrong for a
-        // routed VIP, which works without being assigned to the host. So save only on-link VIPs.
-        toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
-        stored.write(toStore);
+        store(host);
         return outages;
     }
 
@@ -137,26 +164,22 @@ public final class MissingVips {
     }
 
     private static Outage lost(IpAddress vip, String from, boolean isAlone) {
-        return new Outage(
-                Kind.VIP_MISSING,
-                vip.toString(),
+        String text =
                 "the VIP " + vip + " was removed from " + from + ", as systemd-networkd or NetworkManager may do: "
-                        + (isAlone ? add(vip, from) : "systemctl restart keepalived"),
-                true);
+                        + (isAlone ? addCommand(vip, from) : "systemctl restart keepalived");
+        return new Outage(Kind.VIP_MISSING, vip.toString(), text, true);
     }
 
     private static Outage missing(IpAddress vip, String listening, boolean isAlone) {
-        return new Outage(
-                Kind.VIP_MISSING,
-                vip.toString(),
-                isAlone
-                        ? "this host lacks the VIP " + vip + ", so its neighbours get no answer for it: "
-                                + add(vip, listening)
-                        : "this host is the master and lacks the VIP " + vip
-                                + ": check that keepalived's virtual_ipaddress lists it, then systemctl restart keepalived");
+        String text = isAlone
+                ? "this host lacks the VIP " + vip + ", so its neighbours get no answer for it: "
+                        + addCommand(vip, listening)
+                : "this host is the master and lacks the VIP " + vip
+                        + ": check that keepalived's virtual_ipaddress lists it, then systemctl restart keepalived";
+        return new Outage(Kind.VIP_MISSING, vip.toString(), text);
     }
 
-    private static String add(IpAddress vip, String interfaceName) {
+    private static String addCommand(IpAddress vip, String interfaceName) {
         return "ip address add " + vip + "/" + vip.family().bits() + " dev " + interfaceName;
     }
 }

@@ -1,6 +1,5 @@
 package io.weir.node.problems;
 
-import io.weir.engine.Scheduler;
 import io.weir.model.LogPause;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -23,16 +23,15 @@ import org.slf4j.LoggerFactory;
  * Polls each problem detector once a second. A problem is reported once it has lasted as long as
  * {@link Kind#patience} says, and is cleared when the detector no longer finds it. Both events are logged.
  */
-public final class OutageWatch implements AutoCloseable {
+public final class OutageWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutageWatch.class);
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private final LongSupplier clock;
     private final LogPause failures;
     private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
     private final List<Map<?, ?>> resultsOfPoll = new ArrayList<>();
-    private final Scheduler scheduler = new Scheduler();
     private volatile List<Seen> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
@@ -55,10 +54,8 @@ public final class OutageWatch implements AutoCloseable {
     }
 
     public OutageWatch addSingle(Kind kind, Supplier<Optional<String>> text) {
-        return add(
-                kind,
-                () -> text.get().map(line -> new Outage(kind, "", line)).stream()
-                        .toList());
+        Function<String, Outage> outage = line -> new Outage(kind, "", line);
+        return add(kind, () -> text.get().map(outage).stream().toList());
     }
 
     /** Wraps {@code reader} so that it runs once per poll and detectors share its result. Failures are not cached. */
@@ -70,10 +67,6 @@ public final class OutageWatch implements AutoCloseable {
 
     public synchronized void afterPoll(Consumer<List<Outage>> consumer) {
         listener = consumer;
-    }
-
-    public void start() {
-        scheduler.every("outages", INTERVAL, this::poll);
     }
 
     /** Returns the current problems, sorted by kind. Never blocks. */
@@ -120,14 +113,5 @@ public final class OutageWatch implements AutoCloseable {
                         "outage {} is over after {} s",
                         (ended.outage().kind().word() + " " + ended.outage().subject()).strip(),
                         Duration.ofNanos(now - ended.first()).toSeconds()));
-    }
-
-    /**
-     * Stops polling, and waits for a running poll to finish. Polls read the BPF maps, which the caller is about to
-     * close.
-     */
-    @Override
-    public void close() {
-        scheduler.close();
     }
 }

@@ -6,20 +6,16 @@ import io.weir.engine.Snapshot;
 import io.weir.stats.DataPathCounts;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /**
-     * How long a port shortage is still reported after the last refused connection. This is longer than the time
-     * between a client's retries.
-     */
+    /** How long a shortage is reported after the last refusal. It exceeds the time between a client's retries. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;
-    private OptionalLong refused = OptionalLong.empty();
-    private OptionalLong refusedAt = OptionalLong.empty();
+    private long refused = Long.MAX_VALUE; // the first reading is only a baseline
+    private long reportUntil = Long.MIN_VALUE;
 
     public PortShortage(DataPathCounts counts) {
         this.counts = counts;
@@ -34,11 +30,11 @@ public final class PortShortage {
                 .filter(verdict -> verdict.reason().equals(Reason.NO_SOURCE_PORT.text()))
                 .mapToLong(DataPathCounts.Verdict::packets)
                 .sum();
-        if (count > refused.orElse(count)) {
-            refusedAt = OptionalLong.of(now);
+        if (count > refused) {
+            reportUntil = now + REPORT_FOR_MS;
         }
-        refused = OptionalLong.of(count);
-        return refusedAt.isEmpty() || now - refusedAt.getAsLong() > REPORT_FOR_MS
+        refused = count;
+        return now > reportUntil
                 ? Optional.empty()
                 : Optional.of("new connections are refused for lack of source ports" + busiestTarget(snapshot)
                         + ": add an address to :source-addresses; each gives a target " + counts.sourcePortsPerAddress()

@@ -83,7 +83,12 @@ class DiscoveryTest {
 
     private Discovery discovery() {
         return new Discovery(
-                _ -> {}, dns, Optional.of(directory.resolve("weir.edn")), directory.resolve("stored"), clock::get);
+                _ -> {},
+                dns,
+                Optional.of(directory.resolve("weir.edn")),
+                directory.resolve("stored"),
+                clock::get,
+                Discovery.fileReader());
     }
 
     private static Map<String, String> start(Discovery discovery, String target) {

@@ -17,6 +17,7 @@ public final class NoSources {
                 _ -> new CompletableFuture<>(),
                 Optional.empty(),
                 Path.of("/dev/null/none"),
-                engine::now);
+                engine::now,
+                Discovery.fileReader());
     }
 }

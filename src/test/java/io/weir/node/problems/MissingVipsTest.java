@@ -42,7 +42,8 @@ class MissingVipsTest {
         vips = new MissingVips(
                 () -> hasVrrpSocket,
                 (_, _) -> unanswered,
-                new VipOwnerRecord(RuntimeFile.HELD_VIPS.at(directory.resolve("held")), isResumed));
+                RuntimeFile.HELD_VIPS.at(directory.resolve("held")),
+                isResumed);
     }
 
     private List<String> poll(Snapshot node, Map<String, VipRole> roles, HostAddresses host) {
