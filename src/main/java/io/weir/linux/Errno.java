@@ -2,13 +2,7 @@ package io.weir.linux;
 
 import java.util.Map;
 
-/**
- * Describes a kernel error number and its usual meaning for bpf(2).
- *
- * @param number the errno, as a positive number
- * @param name the name from errno.h, or a text such as {@code errno 123} if the number is unknown
- * @param advice how to fix the error; may be empty
- */
+/** A positive kernel error number, its name from errno.h, and advice (possibly empty) for a failed bpf(2) call. */
 public record Errno(int number, String name, Category category, String advice) {
 
     /** Kinds of failure that a caller can handle differently. */
@@ -41,7 +35,7 @@ public record Errno(int number, String name, Category category, String advice) {
     public static final int EOPNOTSUPP = 95;
     public static final int ENOBUFS = 105;
 
-    private static final String MEMORY = "the kernel is out of memory";
+    private static final String REJECTED = "the kernel does not support the request, or rejects its arguments";
 
     private static final Map<Integer, Errno> KNOWN = Map.ofEntries(
             known(EPERM, "EPERM", Category.NOT_PERMITTED, ""), // PermissionAdvice supplies the advice
@@ -50,18 +44,14 @@ public record Errno(int number, String name, Category category, String advice) {
             known(7, "E2BIG", Category.FULL, "the map is full, or the program too large for the verifier"),
             known(9, "EBADF", Category.INVALID, ""),
             known(EAGAIN, "EAGAIN", Category.BUSY, ""),
-            known(ENOMEM, "ENOMEM", Category.NO_MEMORY, MEMORY),
+            known(ENOMEM, "ENOMEM", Category.NO_MEMORY, "the kernel is out of memory"),
             known(13, "EACCES", Category.NOT_PERMITTED, "the verifier or the permissions of a file refused it"),
             known(14, "EFAULT", Category.INVALID, ""),
             known(EBUSY, "EBUSY", Category.BUSY, "the resource is in use"),
             known(EEXIST, "EEXIST", Category.EXISTS, ""),
             known(ENODEV, "ENODEV", Category.NOT_FOUND, "no such interface"),
             known(20, "ENOTDIR", Category.INVALID, ""),
-            known(
-                    EINVAL,
-                    "EINVAL",
-                    Category.INVALID,
-                    "the kernel does not support the request, or rejects its arguments"),
+            known(EINVAL, "EINVAL", Category.INVALID, REJECTED),
             known(24, "EMFILE", Category.FULL, "raise the limit of open files"),
             known(ENOSPC, "ENOSPC", Category.FULL, ""),
             known(30, "EROFS", Category.NOT_PERMITTED, "the file system is read-only"),

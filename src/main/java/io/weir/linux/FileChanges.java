@@ -40,8 +40,6 @@ public final class FileChanges implements AutoCloseable {
 
     private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
 
-    private static final int NONE = -1;
-
     /** The size of struct inotify_event without the name. */
     private static final int HEADER = 16;
 
@@ -53,19 +51,14 @@ public final class FileChanges implements AutoCloseable {
     private static final NativeFunction REMOVE = NativeFunction.libc("inotify_rm_watch", JAVA_INT, JAVA_INT, JAVA_INT);
     private static final NativeFunction READ = NativeFunction.libc("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
 
-    private final Descriptor queue;
-    private final InterruptiblePoll poll;
-    private final Map<Integer, Path> directories = new HashMap<>();
-    private int file = NONE;
+    private final Descriptor queue = new Descriptor((int) INIT.checkErrno("watching files", IN_CLOEXEC));
+    private final InterruptiblePoll poll = new InterruptiblePoll(queue);
+    private Map<Integer, Path> directories = new HashMap<>();
+    private int fileWatch = -1;
     private boolean writing;
 
     /** An entry of a directory. An empty name stands for the directory itself. */
     public record DirectoryEntry(Path directory, String name) {}
-
-    public FileChanges() {
-        this.queue = new Descriptor((int) INIT.checkErrno("watching files", IN_CLOEXEC));
-        this.poll = new InterruptiblePoll(queue);
-    }
 
     /**
      * Replaces the set of watched directories. A missing directory is skipped, so the caller must also watch its
@@ -81,14 +74,12 @@ public final class FileChanges implements AutoCloseable {
                 watched.put(watch, directory);
             }
         }
-        directories.keySet().stream()
-                .filter(watch -> !watched.containsKey(watch))
-                .forEach(this::remove);
-        directories.clear();
-        directories.putAll(watched);
-        int last = file;
-        file = add(written, MODIFY | CLOSE_WRITE);
-        if (last != file) {
+        directories.keySet().removeAll(watched.keySet());
+        directories.keySet().forEach(this::remove);
+        directories = watched;
+        int last = fileWatch;
+        fileWatch = add(written, MODIFY | CLOSE_WRITE);
+        if (last != fileWatch) {
             writing = false;
             remove(last);
         }
@@ -143,7 +134,7 @@ public final class FileChanges implements AutoCloseable {
             String name = length == 0 ? "" : events.asSlice(at + HEADER, length).getString(0);
             if ((mask & OVERFLOW) != 0) { // events were lost, so report every directory as changed
                 directories.values().forEach(directory -> entries.add(new DirectoryEntry(directory, "")));
-            } else if (watch == file) {
+            } else if (watch == fileWatch) {
                 writing = (mask & MODIFY) != 0;
             } else {
                 addEntry(watch, mask, name, entries);
@@ -153,24 +144,18 @@ public final class FileChanges implements AutoCloseable {
     }
 
     private void addEntry(int watch, int mask, String name, Set<DirectoryEntry> entries) {
-        Optional.ofNullable(directories.get(watch))
-                .map(directory -> new DirectoryEntry(directory, name))
-                .filter(found -> (mask & CREATE) == 0 || !isBeingWritten(found))
-                .ifPresent(entries::add);
+        Path directory = directories.get(watch);
+        // A new regular file is complete only when its writer closes it. Links and directories are complete at once.
+        if (directory != null
+                && ((mask & CREATE) == 0 || !Files.isRegularFile(directory.resolve(name), LinkOption.NOFOLLOW_LINKS))) {
+            entries.add(new DirectoryEntry(directory, name));
+        }
         if ((mask & RENAMED) != 0) {
             writing = false; // a rename may have replaced the watched file, so stop waiting for its writer
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);
         }
-    }
-
-    /**
-     * Whether a newly created entry may still be incomplete. A regular file is complete only when its writer closes it,
-     * whereas links and directories are complete at once.
-     */
-    private static boolean isBeingWritten(DirectoryEntry entry) {
-        return Files.isRegularFile(entry.directory().resolve(entry.name()), LinkOption.NOFOLLOW_LINKS);
     }
 
     /** Wakes up the thread that is blocked in {@link #await}. */

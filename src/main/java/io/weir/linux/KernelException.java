@@ -3,10 +3,7 @@ package io.weir.linux;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/**
- * A failed operation of the kernel or libbpf. The message has the operation, the errno, advice, and the output of
- * libbpf and the verifier.
- */
+/** A failed kernel or libbpf call. The message has the operation, the errno, advice, and the end of libbpf's log. */
 public final class KernelException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -28,14 +28,7 @@ public final class Libbpf {
             NativeFunction.libc("vsnprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
 
     static {
-        catchLog();
-    }
-
-    private Libbpf() {}
-
-    private static void catchLog() {
         try {
-
             // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
@@ -45,6 +38,8 @@ public final class Libbpf {
             throw NativeFunction.failed("libbpf_set_print", t);
         }
     }
+
+    private Libbpf() {}
 
     /** The log callback for libbpf. It must not throw, because an exception in an upcall terminates the JVM. */
     private static int print(int level, MemorySegment format, MemorySegment arguments) {
@@ -77,11 +72,7 @@ public final class Libbpf {
         }
 
         public String stop() {
-            if (outer == null) {
-                MESSAGES.remove();
-            } else {
-                MESSAGES.set(outer);
-            }
+            MESSAGES.set(outer);
             return messages.toString();
         }
     }

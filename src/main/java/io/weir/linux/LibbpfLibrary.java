@@ -6,10 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds libbpf. If the property {@code weir.libbpf} is set, it gives the path of the packaged copy. Otherwise the
- * system's library is used.
- */
+/** Finds libbpf: the packaged copy if the property {@code weir.libbpf} gives its path, otherwise the system's. */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class LibbpfLibrary {
 
@@ -22,10 +19,7 @@ public final class LibbpfLibrary {
         return load(System.getProperty("weir.libbpf"));
     }
 
-    /**
-     * Loads libbpf from the path {@code bundled}, or loads the system's libbpf if that path is null. If the bundled
-     * copy fails to load, there is no fallback, because the system's libbpf may be too old.
-     */
+    /** If the bundled copy fails to load, there is no fallback, because the system's libbpf may be too old. */
     static SymbolLookup load(@Nullable String bundled) {
         String library = bundled == null ? SYSTEM_LIBRARY : bundled;
         try {

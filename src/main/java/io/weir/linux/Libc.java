@@ -1,5 +1,6 @@
 package io.weir.linux;
 
+import static io.weir.linux.NativeFunction.libc;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -20,6 +21,7 @@ public final class Libc {
     public static final int SOCK_RAW_CLOEXEC = 0x80003;
     public static final int SOL_SOCKET = 1;
     public static final int MSG_DONTWAIT = 0x40;
+    public static final int POLLIN = 1;
 
     private static final int MAP_SHARED = 1;
     private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
@@ -32,24 +34,28 @@ public final class Libc {
     private static final int TIME_ERROR = 5;
     private static final int SO_NETNS_COOKIE = 71;
 
-    private static final NativeFunction CLOSE = NativeFunction.libc("close", JAVA_INT, JAVA_INT);
-    private static final NativeFunction OPEN = NativeFunction.libc("open", JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction FCNTL = NativeFunction.libc("fcntl", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction CLOSE = libc("close", JAVA_INT, JAVA_INT);
+    private static final NativeFunction OPEN = libc("open", JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction FCNTL = libc("fcntl", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final NativeFunction MMAP =
-            NativeFunction.libc("mmap", ADDRESS, ADDRESS, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
-    private static final NativeFunction MUNMAP = NativeFunction.libc("munmap", JAVA_INT, ADDRESS, JAVA_LONG);
-    private static final NativeFunction SYSCONF = NativeFunction.libc("sysconf", JAVA_LONG, JAVA_INT);
-    private static final NativeFunction SETNS = NativeFunction.libc("setns", JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction SOCKET_OPTION =
-            NativeFunction.libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
-    private static final NativeFunction STATFS = NativeFunction.libc("statfs", JAVA_INT, ADDRESS, ADDRESS);
+            libc("mmap", ADDRESS, ADDRESS, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
+    private static final NativeFunction MUNMAP = libc("munmap", JAVA_INT, ADDRESS, JAVA_LONG);
+    private static final NativeFunction SYSCONF = libc("sysconf", JAVA_LONG, JAVA_INT);
+    private static final NativeFunction SETNS = libc("setns", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction SOCKET = libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction GETSOCKOPT =
+            libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
+    private static final NativeFunction STATFS = libc("statfs", JAVA_INT, ADDRESS, ADDRESS);
 
-    private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction BIND = libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction SEND =
-            NativeFunction.libc("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction KILL = NativeFunction.libc("kill", JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction ADJTIMEX = NativeFunction.libc("adjtimex", JAVA_INT, ADDRESS);
+            libc("sendto", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
+    private static final NativeFunction KILL = libc("kill", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction ADJTIMEX = libc("adjtimex", JAVA_INT, ADDRESS);
+
+    public static final NativeFunction POLL = libc("poll", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
+    public static final NativeFunction SETSOCKOPT =
+            libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
 
     private Libc() {}
 
@@ -96,21 +102,14 @@ public final class Libc {
         }
     }
 
-    /**
-     * The cookie of the calling thread's network namespace (SO_NETNS_COOKIE, kernel 5.14 or newer). It is unique until
-     * the next boot.
-     */
+    /** Identifies the calling thread's network namespace until the next boot. Needs Linux 5.14 or newer. */
     public static long networkNamespaceCookie() {
         try (Descriptor socket = socket("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
                 Arena arena = Arena.ofConfined()) {
             MemorySegment cookie = arena.allocate(JAVA_LONG);
-            SOCKET_OPTION.checkErrno(
-                    "querying the network namespace",
-                    socket.number(),
-                    SOL_SOCKET,
-                    SO_NETNS_COOKIE,
-                    cookie,
-                    arena.allocateFrom(JAVA_INT, Long.BYTES));
+            MemorySegment size = arena.allocateFrom(JAVA_INT, Long.BYTES);
+            GETSOCKOPT.checkErrno(
+                    "querying the network namespace", socket.number(), SOL_SOCKET, SO_NETNS_COOKIE, cookie, size);
             return cookie.get(JAVA_LONG, 0);
         }
     }

@@ -184,11 +184,7 @@ public final class NativeFunction {
     }
 
     private static MemorySegment address(SymbolLookup symbols, String name) {
-        return symbols.find(name).orElseThrow(() -> new KernelException("finding " + name + " in libbpf or libc", 38));
-    }
-
-    @Override
-    public String toString() {
-        return name;
+        return symbols.find(name)
+                .orElseThrow(() -> new KernelException("finding " + name + " in libbpf or libc", Errno.ENOSYS));
     }
 }

@@ -17,12 +17,7 @@ public final class NotifySocket {
 
     private NotifySocket() {}
 
-    /**
-     * Sends one message. Blocks while the receiver's queue is full.
-     *
-     * @param path the socket's path; a leading {@code @} means the abstract namespace
-     * @throws KernelException if there is no receiver
-     */
+    /** Blocks while the receiver's queue is full. A path with a leading {@code @} is in the abstract namespace. */
     public static void send(String path, String message) {
         transmit(path, message, MSG_NOSIGNAL);
     }

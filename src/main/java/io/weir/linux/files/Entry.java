@@ -10,12 +10,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
-/**
- * The attributes of a directory entry, as from lstat(2). A symlink is not followed.
- *
- * @param names the number of hard links
- */
-record Entry(Path path, int mode, int user, int group, int names) {
+/** The attributes of a directory entry, as from lstat(2). A symlink is not followed. */
+record Entry(Path path, int mode, int user, int group, int hardLinks) {
 
     private static final int TYPE = 0170000;
     private static final int DIRECTORY = 0040000;
@@ -39,7 +35,7 @@ record Entry(Path path, int mode, int user, int group, int names) {
                     number.applyAsInt("uid"),
                     number.applyAsInt("gid"),
                     number.applyAsInt("nlink")));
-        } catch (NoSuchFileException none) {
+        } catch (NoSuchFileException missing) {
             return Optional.empty();
         }
     }
@@ -74,8 +70,7 @@ record Entry(Path path, int mode, int user, int group, int names) {
         return (mode & OTHERS_ENTER) != 0;
     }
 
-    /** Whether untrusted users may write to this entry. */
-    boolean isOpen(Trust trust) {
+    boolean isWritableByUntrusted(Trust trust) {
         return othersWrite() || (mode & GROUP_WRITES) != 0 && !trust.hasGroup(group);
     }
 

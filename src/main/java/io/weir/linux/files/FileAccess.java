@@ -21,19 +21,18 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
     public static FileAccess of(Path file) {
         try {
             Path real = file.toRealPath();
-            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // ignore pipes, which are only temporary
-            if (found.isEmpty()) {
+            Entry entry = Entry.of(real).orElse(null);
+            if (entry == null || !entry.isFile()) { // ignore pipes, which are only temporary
                 return NONE;
             }
             List<Entry> folders = folders(real);
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
-            return new FileAccess(
-                    isReached && found.get().othersRead(),
-                    // Symlinks can make the given path differ from the real path, so check the parents of both.
-                    replaceable(folders(file.toAbsolutePath().normalize()))
-                            .or(() -> replaceable(folders))
-                            .or(() -> Optional.of(real)
-                                    .filter(_ -> isReached && found.get().othersWrite())));
+            // Symlinks can make the given path differ from the real path, so check the parents of both.
+            Optional<Path> changeable = replaceable(
+                            folders(file.toAbsolutePath().normalize()))
+                    .or(() -> replaceable(folders))
+                    .or(() -> isReached && entry.othersWrite() ? Optional.of(real) : Optional.empty());
+            return new FileAccess(isReached && entry.othersRead(), changeable);
         } catch (IOException | UnsupportedOperationException unknown) {
             return NONE;
         }

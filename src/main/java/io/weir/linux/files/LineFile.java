@@ -38,7 +38,7 @@ public final class LineFile {
     public Optional<String> read() throws IOException {
         try {
             return Optional.of(OwnFiles.read(path, maxBytes));
-        } catch (NoSuchFileException none) {
+        } catch (NoSuchFileException missing) {
             return Optional.empty();
         }
     }
@@ -61,11 +61,7 @@ public final class LineFile {
         OwnFiles.replace(path, OwnFiles.text(lines), permissions);
     }
 
-    /**
-     * Writes the lines, and returns false on failure. Repeated failures are logged only once.
-     *
-     * @param consequence what a failure means for the operator, to include in the warning
-     */
+    /** Returns false if the write fails. Repeated failures are logged once, with their consequence for the operator. */
     public boolean tryWrite(List<String> lines, String consequence) {
         try {
             write(lines);

@@ -7,9 +7,10 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Provides locks between processes. Each lock is one byte of a file that only its owner can open. The kernel releases a
@@ -24,24 +25,21 @@ public final class LockFile {
     private static final int MAX_READS = 5;
 
     private final Path file;
-    private final Path former;
+    private final Path legacy;
 
-    /** This channel is never closed, as closing any descriptor of a file releases the process's locks (fcntl(2)). */
-    private @Nullable FileChannel opened;
+    /** The channels are never closed, as closing any descriptor of a file releases the process's locks (fcntl(2)). */
+    private final Map<Path, FileChannel> channels = new HashMap<>();
 
-    private @Nullable FileChannel formerOpened;
-
-    /** @param former the lock file of earlier Weir versions, which is locked too */
-    public LockFile(Path file, Path former) {
+    public LockFile(Path file, Path legacy) {
         this.file = file;
-        this.former = former;
+        this.legacy = legacy;
     }
 
-    public record Held(FileLock lock, FileLock formerLock) implements AutoCloseable {
+    public record Held(FileLock lock, FileLock legacyLock) implements AutoCloseable {
 
         @Override
         public void close() throws IOException {
-            formerLock.release();
+            legacyLock.release();
             lock.release();
         }
     }
@@ -52,12 +50,12 @@ public final class LockFile {
      * @throws OverlappingFileLockException if this process already holds the lock
      */
     public Optional<Held> tryLock(long position) throws IOException {
-        FileChannel formerFile = formerFile(); // open before locking, so that a failure leaves nothing locked
-        FileLock lock = file().tryLock(position, 1, false);
+        FileChannel legacyFile = channel(legacy); // open before locking, so that a failure leaves nothing locked
+        FileLock lock = channel(file).tryLock(position, 1, false);
         if (lock == null) {
             return Optional.empty();
         }
-        FileLock shared = formerFile.tryLock(position, 1, true);
+        FileLock shared = legacyFile.tryLock(position, 1, true);
         if (shared == null) {
             lock.release();
             return Optional.empty();
@@ -67,25 +65,14 @@ public final class LockFile {
 
     /** Takes the lock on byte 0, and waits if another process holds it. */
     public Held lock() throws IOException {
-        FileChannel formerFile = formerFile(); // open before locking, so that a failure leaves nothing locked
-        return new Held(file().lock(0, 1, false), formerFile.lock(0, 1, true));
+        FileChannel legacyFile = channel(legacy); // open before locking, so that a failure leaves nothing locked
+        return new Held(channel(file).lock(0, 1, false), legacyFile.lock(0, 1, true));
     }
 
-    private synchronized FileChannel file() throws IOException {
-        if (opened == null) {
-            opened = open(file);
+    private synchronized FileChannel channel(Path path) throws IOException {
+        if (channels.containsKey(path)) {
+            return channels.get(path);
         }
-        return opened;
-    }
-
-    private synchronized FileChannel formerFile() throws IOException {
-        if (formerOpened == null) {
-            formerOpened = open(former);
-        }
-        return formerOpened;
-    }
-
-    private static FileChannel open(Path path) throws IOException {
         Optional<Entry> before = Entry.of(SafePath.resolve(path));
         if (before.isPresent()) {
             SafePath.requireOwner(before.get(), Trust.OF_THIS_PROCESS); // an untrusted owner could lock the file
@@ -94,13 +81,14 @@ public final class LockFile {
         if (before.filter(entry -> (entry.mode() & 077) != 0).isPresent()) {
             Files.setPosixFilePermissions(created.file(), PosixFilePermissions.fromString(OwnFiles.FOR_OWNER));
         }
+        channels.put(path, created.channel());
         return created.channel();
     }
 
     /** Returns the id of the process that holds a lock; empty if the lock is free. */
     public Optional<Long> holder(long position) throws IOException {
         Optional<Long> holder = holder(file, position);
-        return holder.isPresent() ? holder : holder(former, position);
+        return holder.isPresent() ? holder : holder(legacy, position);
     }
 
     private static Optional<Long> holder(Path path, long position) throws IOException {
@@ -132,7 +120,7 @@ public final class LockFile {
                         && words[5].endsWith(inode)
                         && words[6].equals(String.valueOf(position)))
                 .map(words -> Long.valueOf(words[4]))
-                .filter(TrustedProcess::is)
+                .filter(Trust::isTrustedProcess)
                 .findFirst();
     }
 }

@@ -1,5 +1,7 @@
 package io.weir.linux.files;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -8,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -50,18 +51,18 @@ public final class OwnFiles {
      */
     public static Opened open(Path path, String permissions) throws IOException {
         Path file = placeFor(path);
-        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (Files.exists(file, NOFOLLOW_LINKS)) {
             return new Opened(
-                    FileChannel.open(
-                            file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS),
-                    file);
+                    FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS), file);
         }
-        FileChannel created = FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions)));
+        FileChannel created = createNew(file, PosixFilePermissions.fromString(permissions));
         assignToServiceUser(file);
         return new Opened(created, file);
+    }
+
+    private static FileChannel createNew(Path file, Set<PosixFilePermission> permissions) throws IOException {
+        var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        return FileChannel.open(file, options, PosixFilePermissions.asFileAttribute(permissions));
     }
 
     /** Creates the parent directories, and returns the path with symlinks resolved. */
@@ -108,9 +109,9 @@ public final class OwnFiles {
      */
     public static void renew(Path file, Optional<Path> moveTo, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
-        allowed.retainAll(Files.getPosixFilePermissions(file, LinkOption.NOFOLLOW_LINKS));
-        Object group = Files.getAttribute(file, "unix:gid", LinkOption.NOFOLLOW_LINKS);
-        Object user = Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS);
+        allowed.retainAll(Files.getPosixFilePermissions(file, NOFOLLOW_LINKS));
+        Object group = Files.getAttribute(file, "unix:gid", NOFOLLOW_LINKS);
+        Object user = Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS);
         if (moveTo.isPresent()) {
             Files.move(file, moveTo.get(), StandardCopyOption.REPLACE_EXISTING);
         } else {
@@ -118,8 +119,8 @@ public final class OwnFiles {
         }
         Files.createFile(file, PosixFilePermissions.asFileAttribute(allowed));
         try {
-            Files.setAttribute(file, "unix:gid", group, LinkOption.NOFOLLOW_LINKS);
-            Files.setAttribute(file, "unix:uid", user, LinkOption.NOFOLLOW_LINKS);
+            Files.setAttribute(file, "unix:gid", group, NOFOLLOW_LINKS);
+            Files.setAttribute(file, "unix:uid", user, NOFOLLOW_LINKS);
         } catch (IOException notAllowed) {
             // This user may not set the old file's owner or group, so the new file keeps the default ownership.
         }
@@ -134,7 +135,7 @@ public final class OwnFiles {
      * is under /run/weir.
      */
     public static void replace(Path path, String text, String permissions) throws IOException {
-        Path file = name(path);
+        Path file = createParent(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
     }
 
@@ -144,7 +145,7 @@ public final class OwnFiles {
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {
-        write(name(unfinished), name(path), text(lines), permissions);
+        write(createParent(unfinished), createParent(path), text(lines), permissions);
     }
 
     /**
@@ -152,8 +153,8 @@ public final class OwnFiles {
      * new file is written outside the directory and then moved into it. The old file is kept as {@code oldName}.
      */
     public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
-        Path foreign = name(directory);
-        if (!Files.isDirectory(foreign, LinkOption.NOFOLLOW_LINKS)) {
+        Path foreign = createParent(directory);
+        if (!Files.isDirectory(foreign, NOFOLLOW_LINKS)) {
             throw new FileSystemException(directory.toString(), null, "it is not a directory");
         }
         Path unfinished = foreign.resolveSibling("." + name + ".new");
@@ -161,7 +162,7 @@ public final class OwnFiles {
         fill(unfinished, text, PosixFilePermissions.fromString(FOR_ALL));
         try {
             Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString(FOR_ALL));
-            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            if (Files.exists(file, NOFOLLOW_LINKS)) {
                 Files.createLink(foreign.resolve(oldName), file);
             }
             Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
@@ -173,23 +174,25 @@ public final class OwnFiles {
     private static void write(Path unfinished, Path file, String text, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
         if (!file.startsWith(RUN) && Entry.of(file).filter(Entry::isFile).isPresent()) {
-            allowed.retainAll(Files.getPosixFilePermissions(file, LinkOption.NOFOLLOW_LINKS));
+            allowed.retainAll(Files.getPosixFilePermissions(file, NOFOLLOW_LINKS));
         }
         fill(unfinished, text, allowed);
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (!file.startsWith(RUN)) { // sync the directory to make the rename durable
-            try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
-                directory.force(true);
-            }
+        if (!file.startsWith(RUN)) {
+            syncParent(file);
+        }
+    }
+
+    /** Makes the creation, renaming or removal of a file durable. */
+    public static void syncParent(Path file) throws IOException {
+        try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
+            directory.force(true);
         }
     }
 
     private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
         Files.deleteIfExists(file); // a killed process may have left the file behind
-        try (FileChannel channel = FileChannel.open(
-                file,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(permissions))) {
+        try (FileChannel channel = createNew(file, permissions)) {
             ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
@@ -220,7 +223,7 @@ public final class OwnFiles {
     }
 
     /** Creates the parent directory and resolves its symlinks. A symlink in the last component is not followed. */
-    private static Path name(Path path) throws IOException {
+    private static Path createParent(Path path) throws IOException {
         Path absolute = path.toAbsolutePath();
         return directory(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
@@ -238,12 +241,12 @@ public final class OwnFiles {
             throw new FileSystemException(path.toString(), null, "it is not a regular file");
         }
         SafePath.requireOwner(entry, Trust.OF_THIS_PROCESS);
-        if (entry.isOpen(Trust.OF_THIS_PROCESS)) {
+        if (entry.isWritableByUntrusted(Trust.OF_THIS_PROCESS)) {
             throw new UntrustedFileException(
                     "other users may write to " + file + ", so weir does not trust it: remove it,"
                             + " or restrict its permissions (chmod go-w " + file + ")");
         }
-        try (InputStream stream = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+        try (InputStream stream = Files.newInputStream(file, NOFOLLOW_LINKS)) {
             byte[] bytes = stream.readNBytes(maxBytes + 1);
             if (bytes.length > maxBytes) {
                 throw new FileSystemException(path.toString(), null, "it is larger than any file that weir writes");
@@ -269,27 +272,24 @@ public final class OwnFiles {
         }
     }
 
-    /**
-     * Removes group and world write permission from a directory that this user owns. A directory has these permissions
-     * if a process with umask 0 created it.
-     */
+    /** Removes group and world write permission, as a umask of 0 leaves it, from a directory that this user owns. */
     public static void close(Path path) throws IOException {
-        narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
+        revokeWriteAccess(Entry.of(resolveParent(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
 
     /** Recursively revokes write access for untrusted users. Only entries that this user owns are changed. */
     public static void closeAll(Path directory) throws IOException {
         close(directory);
-        if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
+        if (Entry.of(resolveParent(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
         // After close(), untrusted users cannot replace the directory's entries, so it is safe to process them.
-        try (Stream<Path> held = Files.list(directory)) {
-            for (Path each : held.toList()) {
-                if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
+        try (Stream<Path> entries = Files.list(directory)) {
+            for (Path each : entries.toList()) {
+                if (Files.isDirectory(each, NOFOLLOW_LINKS)) {
                     closeAll(each);
                 } else {
-                    narrow(Entry.of(each).filter(entry -> entry.isFile() && entry.names() == 1));
+                    revokeWriteAccess(Entry.of(each).filter(entry -> entry.isFile() && entry.hardLinks() == 1));
                 }
             }
         }
@@ -299,10 +299,11 @@ public final class OwnFiles {
         return entry.user() == Trust.OF_THIS_PROCESS.self();
     }
 
-    private static void narrow(Optional<Entry> entry) throws IOException {
-        Optional<Entry> open = entry.filter(OwnFiles::isOwn).filter(found -> found.isOpen(Trust.OF_THIS_PROCESS));
+    private static void revokeWriteAccess(Optional<Entry> entry) throws IOException {
+        Optional<Entry> open =
+                entry.filter(OwnFiles::isOwn).filter(found -> found.isWritableByUntrusted(Trust.OF_THIS_PROCESS));
         if (open.isPresent()) {
-            Files.setAttribute(open.get().path(), "unix:mode", open.get().mode() & 0755, LinkOption.NOFOLLOW_LINKS);
+            Files.setAttribute(open.get().path(), "unix:mode", open.get().mode() & 0755, NOFOLLOW_LINKS);
         }
     }
 
@@ -312,11 +313,11 @@ public final class OwnFiles {
     }
 
     public static void remove(Path path) throws IOException {
-        Files.deleteIfExists(existing(path));
+        Files.deleteIfExists(resolveParent(path));
     }
 
     /** Resolves the symlinks in the parent directory of a path, without creating the directory. */
-    private static Path existing(Path path) throws IOException {
+    private static Path resolveParent(Path path) throws IOException {
         Path absolute = path.toAbsolutePath();
         return SafePath.resolve(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
@@ -329,7 +330,7 @@ public final class OwnFiles {
         }
         int owner = Entry.of(directory).map(Entry::user).orElse(0);
         if (owner != 0 && Trust.isServiceUser(owner)) {
-            Files.setAttribute(created, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
+            Files.setAttribute(created, "unix:uid", owner, NOFOLLOW_LINKS);
         }
     }
 }

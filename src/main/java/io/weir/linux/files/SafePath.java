@@ -51,10 +51,10 @@ public final class SafePath {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
                 isShared = true; // the permissions of ".." are not checked, so assume that others can write to it
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
-                Optional<Entry> entry = Entry.of(current.resolve(name));
+                Path next = current.resolve(name);
+                Optional<Entry> entry = Entry.of(next);
                 if (entry.isEmpty()) {
-                    Path missing = current.resolve(name);
-                    return remaining.stream().reduce(missing, Path::resolve).normalize();
+                    return remaining.stream().reduce(next, Path::resolve).normalize();
                 }
                 enter(entry.get());
             }
@@ -66,7 +66,7 @@ public final class SafePath {
         require(entry);
         if (!entry.isLink()) {
             current = entry.path();
-            isShared = entry.isDirectory() && entry.isOpen(trust);
+            isShared = entry.isDirectory() && entry.isWritableByUntrusted(trust);
             return;
         }
         if (++links > MAX_LINKS) {
@@ -96,14 +96,14 @@ public final class SafePath {
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }
-        if (entry.isDirectory() && entry.isOpen(trust) && !entry.isSticky()) {
+        if (entry.isDirectory() && entry.isWritableByUntrusted(trust) && !entry.isSticky()) {
             throw new UntrustedFileException("other users may write to the directory " + entry.path()
                     + ", and could use it to redirect weir to other files: restrict its permissions (chmod go-w "
                     + entry.path()
                     + "), or choose another path");
         }
         // In a shared directory, an untrusted user could have created this entry as a hard link to another file.
-        if (isShared && entry.isFile() && entry.names() > 1) {
+        if (isShared && entry.isFile() && entry.hardLinks() > 1) {
             throw new UntrustedFileException(entry.path()
                     + " has another hard link, and others may write to its directory: remove it, or choose another"
                     + " path");

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * The users who are trusted to control the paths that Weir reads and writes. They are root, the user that runs Weir,
  * and the user who invoked sudo (whose home directory may hold the configuration and logs).
  */
-record Trust(int self, Set<Integer> users, Set<Integer> groups) {
+public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
     /**
      * The first group id of login users. Lower ids, except {@link #USERS_GROUP}, are system groups and are trusted,
@@ -39,7 +39,7 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /** Returns the effective id (the second number) from the "Uid:" or "Gid:" line of /proc/PID/status. */
-    static int id(List<String> status, String name) {
+    private static int id(List<String> status, String name) {
         return status.stream()
                 .filter(line -> line.startsWith(name))
                 .map(line -> Integer.parseUnsignedInt(line.split("\\s+")[2]))
@@ -61,16 +61,21 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         }
     }
 
-    /**
-     * Whether the Weir service runs as {@code user}. The owner of /run/weir is assumed to be the service's user. That
-     * is safe, because only root can set the owner.
-     *
-     * <p>For example, a command that runs as root uses this to give the files that it creates to the service's user.
-     */
+    /** Whether the user owns /run/weir, and so runs the Weir service. Only root can set that directory's owner. */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)
                 .filter(entry -> entry.isDirectory() && entry.user() == user)
                 .isPresent();
+    }
+
+    /** Whether the process belongs to a trusted user or to Weir's service user. False if it has exited. */
+    public static boolean isTrustedProcess(long pid) {
+        try {
+            int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");
+            return OF_THIS_PROCESS.has(user) || isServiceUser(user);
+        } catch (IOException ended) {
+            return false;
+        }
     }
 
     boolean has(int user) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.linux.net;
 
+import static io.weir.linux.net.NetlinkMessage.NLM_F_CREATE;
+
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libc;
@@ -35,26 +37,22 @@ public record BlackholeRoutes(int metric) {
 
     /** Adds a route. An existing route is left unchanged, so that the kernel sends no change event. */
     public void add(int table, byte[] address, int prefixLength) {
-        change(
-                "adding a route",
-                RoutingTable.RTM_NEWROUTE,
-                NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL,
-                table,
-                address,
-                prefixLength,
-                Errno.EEXIST);
+        NetlinkBody route = route(table, address, prefixLength);
+        change("adding a route", RoutingTable.RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, route, Errno.EEXIST);
     }
 
     public void remove(int table, byte[] address, int prefixLength) {
-        change("removing a route", RTM_DELROUTE, 0, table, address, prefixLength, Errno.ESRCH);
+        change("removing a route", RTM_DELROUTE, 0, route(table, address, prefixLength), Errno.ESRCH);
     }
 
-    private void change(
-            String operation, int type, int flags, int table, byte[] address, int prefixLength, int ignoredErrno) {
-        NetlinkBody route = new NetlinkBody()
+    private NetlinkBody route(int table, byte[] address, int prefixLength) {
+        return new NetlinkBody()
                 .numbers(Libc.family(address) | prefixLength << 8, table | PROTOCOL << 8 | RTN_BLACKHOLE << 24, 0)
                 .put(RoutingTable.RTA_DST, address)
                 .put(RoutingTable.RTA_PRIORITY, metric);
+    }
+
+    private static void change(String operation, int type, int flags, NetlinkBody route, int ignoredErrno) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.change(operation, type, flags, route);
         } catch (KernelException refused) {

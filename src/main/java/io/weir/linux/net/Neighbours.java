@@ -1,5 +1,8 @@
 package io.weir.linux.net;
 
+import static io.weir.linux.net.NetlinkMessage.NLM_F_CREATE;
+import static io.weir.linux.net.NetlinkMessage.NLM_F_REPLACE;
+
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libc;
@@ -99,11 +102,7 @@ public final class Neighbours implements AutoCloseable {
 
     /** Starts address resolution, as sending a packet would. Clears an entry's permanent, managed or learned status. */
     public void use(int interfaceIndex, byte[] address) {
-        socket.change(
-                "probing a neighbour",
-                RTM_NEWNEIGH,
-                NetlinkMessage.NLM_F_CREATE,
-                entry(interfaceIndex, address, 0, NTF_USE, 0));
+        socket.change("probing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, entry(interfaceIndex, address, 0, NTF_USE, 0));
     }
 
     /**
@@ -115,11 +114,7 @@ public final class Neighbours implements AutoCloseable {
     public void manage(int interfaceIndex, byte[] address, int protocol) {
         NetlinkBody entry = entry(interfaceIndex, address, 0, NTF_USE | NTF_EXT_LEARNED, protocol)
                 .put(NDA_FLAGS_EXT, NTF_EXT_MANAGED);
-        socket.change(
-                "managing a neighbour",
-                RTM_NEWNEIGH,
-                NetlinkMessage.NLM_F_CREATE | NetlinkMessage.NLM_F_REPLACE,
-                entry);
+        socket.change("managing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE | NLM_F_REPLACE, entry);
     }
 
     /**
@@ -131,10 +126,7 @@ public final class Neighbours implements AutoCloseable {
         manage(interfaceIndex, address, protocol); // probe() clears the managed flag, so set it again
     }
 
-    /**
-     * Checks now whether a neighbour still has its cached MAC address. The entry stays unconfirmed until the neighbour
-     * answers.
-     */
+    /** Checks now whether a neighbour still has its cached MAC address. The entry is unconfirmed until it answers. */
     public void probe(int interfaceIndex, byte[] address, int protocol) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
     }
@@ -148,8 +140,7 @@ public final class Neighbours implements AutoCloseable {
             if (unresolved.errno() != Errno.EINVAL) {
                 throw unresolved;
             }
-            // The kernel refuses to mark an entry as stale if the entry has no MAC address. Delete such an entry
-            // instead.
+            // The kernel refuses to mark an entry without a MAC address as stale.
             socket.change("removing a neighbour", RTM_DELNEIGH, 0, entry(interfaceIndex, address, 0, 0, protocol));
         }
     }

@@ -27,13 +27,9 @@ public final class NetfilterChains {
     /** An nftables base chain. {@code drops} is true if the chain's default policy is "drop". */
     public record Chain(boolean drops, boolean hasRules) {}
 
-    /**
-     * The chains that see forwarded packets; none if the kernel has no nftables.
-     *
-     * @throws KernelException without CAP_NET_ADMIN
-     */
+    /** The chains that see forwarded packets; none if the kernel has no nftables. Throws without CAP_NET_ADMIN. */
     public static List<Chain> ofForwardedPackets() {
-        try (NetlinkSocket socket = NetlinkSocket.netfilter()) {
+        try (NetlinkSocket socket = new NetlinkSocket(NetlinkSocket.NETLINK_NETFILTER)) {
             return socket.list("chains", NFT_MSG_GETCHAIN, new byte[HEADER]).stream()
                     .filter(NetfilterChains::seesForwardedPackets)
                     .map(message -> message.attributes(HEADER))

@@ -36,9 +36,7 @@ final class NetlinkBody {
 
     NetlinkBody put(int type, byte[] value) {
         buffer.putShort((short) (HEADER + value.length)).putShort((short) type).put(value);
-        while (buffer.position() % HEADER != 0) {
-            buffer.put((byte) 0);
-        }
+        buffer.position(NetlinkMessage.aligned(buffer.position()));
         return this;
     }
 

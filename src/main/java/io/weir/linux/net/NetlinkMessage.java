@@ -10,12 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * A netlink message, with the attributes at its end (linux/netlink.h).
- *
- * @param type RTM_* or another message type
- * @param body the bytes after the header
- */
+/** A netlink message (linux/netlink.h). Its body follows the header, and has a fixed struct and then attributes. */
 public record NetlinkMessage(int type, ByteBuffer body) {
 
     private static final int HEADER = 16;
@@ -80,12 +75,14 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return buffer.slice(from, length).order(ByteOrder.nativeOrder());
     }
 
-    private static int aligned(int length) {
+    static int aligned(int length) {
         return (length + ALIGNED - 1) / ALIGNED * ALIGNED;
     }
 
     /** Attributes by type. If a type occurs more than once, the last one counts. */
     record Attributes(Map<Integer, ByteBuffer> values) {
+
+        private static final ByteBuffer ABSENT = ByteBuffer.allocate(0);
 
         static Attributes of(ByteBuffer buffer, int from) {
             Map<Integer, ByteBuffer> values = new HashMap<>();
@@ -101,10 +98,15 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return new Attributes(values);
         }
 
+        /** Returns the value of an attribute; an empty buffer if it is absent. */
+        ByteBuffer value(int type) {
+            return values.getOrDefault(type, ABSENT);
+        }
+
         /** Returns the value of a 2-byte or 4-byte integer attribute; 0 if it is absent. */
         int number(int type) {
-            ByteBuffer value = values.get(type);
-            if (value == null || value.limit() < 2) {
+            ByteBuffer value = value(type);
+            if (value.limit() < 2) {
                 return 0;
             }
             return value.limit() < 4 ? value.getShort(0) & 0xffff : value.getInt(0);
@@ -112,8 +114,8 @@ public record NetlinkMessage(int type, ByteBuffer body) {
 
         /** Returns an 8-byte attribute; 0 if it is absent. */
         long longNumber(int type) {
-            ByteBuffer value = values.get(type);
-            return value == null || value.limit() < 8 ? 0 : value.getLong(0);
+            ByteBuffer value = value(type);
+            return value.limit() < 8 ? 0 : value.getLong(0);
         }
 
         boolean has(int type) {
@@ -122,27 +124,19 @@ public record NetlinkMessage(int type, ByteBuffer body) {
 
         /** The bytes of an attribute; empty if it is absent. */
         byte[] bytes(int type) {
-            ByteBuffer value = values.get(type);
-            if (value == null) {
-                return new byte[0];
-            }
+            ByteBuffer value = value(type);
             byte[] bytes = new byte[value.limit()];
             value.get(0, bytes);
             return bytes;
         }
 
         Optional<String> text(int type) {
-            byte[] bytes = bytes(type);
-            int end = 0;
-            while (end < bytes.length && bytes[end] != 0) {
-                end++;
-            }
-            return end == 0 ? Optional.empty() : Optional.of(new String(bytes, 0, end, StandardCharsets.UTF_8));
+            String text = new String(bytes(type), StandardCharsets.UTF_8).split("\0", 2)[0];
+            return text.isEmpty() ? Optional.empty() : Optional.of(text);
         }
 
         Attributes nested(int type) {
-            ByteBuffer value = values.get(type);
-            return value == null ? new Attributes(Map.of()) : of(value, 0);
+            return of(value(type), 0);
         }
     }
 }

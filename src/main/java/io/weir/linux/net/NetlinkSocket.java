@@ -15,13 +15,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A netlink socket for requests to the kernel, in the network namespace of the thread that opened it. */
+/**
+ * A netlink socket for requests to the kernel, in the network namespace of the thread that opened it. If the kernel
+ * refuses a dump or a change, a {@link KernelException} is thrown.
+ */
 public final class NetlinkSocket implements AutoCloseable {
 
     static final int AF_NETLINK = 16;
     static final int NETLINK_ROUTE = 0;
-    private static final int NETLINK_NETFILTER = 12;
-    private static final int NETLINK_GENERIC = 16;
+    static final int NETLINK_NETFILTER = 12;
+    static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
     /** The maximum size of a single-object reply (NLMSG_GOODSIZE). Zeroing a larger buffer would slow route lookups. */
@@ -32,7 +35,7 @@ public final class NetlinkSocket implements AutoCloseable {
 
     private final Descriptor socket;
 
-    private NetlinkSocket(int protocol) {
+    NetlinkSocket(int protocol) {
         this.socket = open(protocol);
     }
 
@@ -42,14 +45,6 @@ public final class NetlinkSocket implements AutoCloseable {
 
     public static NetlinkSocket route() {
         return new NetlinkSocket(NETLINK_ROUTE);
-    }
-
-    static NetlinkSocket netfilter() {
-        return new NetlinkSocket(NETLINK_NETFILTER);
-    }
-
-    static NetlinkSocket generic() {
-        return new NetlinkSocket(NETLINK_GENERIC);
     }
 
     /** Requests one object, and returns the reply. {@code what} names the object in errors, as in "a route". */
@@ -65,12 +60,7 @@ public final class NetlinkSocket implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a dump request, and returns all messages of the reply.
-     *
-     * @param what the name of the objects in error messages, such as "interfaces"
-     * @throws KernelException if the kernel refuses the request
-     */
+    /** Sends a dump request, and returns the reply. {@code what} names the objects in errors, as in "interfaces". */
     public List<NetlinkMessage> list(String what, int type, byte[] body) {
         List<NetlinkMessage> all = new ArrayList<>();
         forEach(what, type, body, all::add);
@@ -80,29 +70,22 @@ public final class NetlinkSocket implements AutoCloseable {
     /** Sends a dump request, and streams the messages to {@code reader}, so that a large reply is not buffered. */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
         String operation = "querying " + what;
-        List<NetlinkMessage> part =
-                request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body), ANSWER_BYTES);
+        Libc.send(operation, socket, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body), 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);
             while (true) {
-                for (NetlinkMessage message : part) {
+                for (NetlinkMessage message : receive(what, buffer)) {
                     message.throwIfError(operation);
                     if (message.isEnd()) {
                         return;
                     }
                     reader.accept(message);
                 }
-                part = receive(what, buffer);
             }
         }
     }
 
-    /**
-     * Sends a request that creates or changes a kernel object, with the given NLM_F_* flags.
-     *
-     * @param what the name of the operation in error messages, such as "creating an interface"
-     * @throws KernelException if the kernel refuses the request
-     */
+    /** Creates or changes a kernel object. {@code what} names the operation in errors, as in "adding a route". */
     void change(String what, int type, int flags, NetlinkBody body) {
         request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()), ANSWER_BYTES)
                 .forEach(message -> message.throwIfError(what));

@@ -1,13 +1,11 @@
 package io.weir.linux.net;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.InterruptiblePoll;
 import io.weir.linux.Libc;
-import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -34,38 +32,29 @@ public final class NetworkChanges implements AutoCloseable {
     /** The groups above, plus the netlink groups for neighbours and forwarding (NETCONF). */
     public static final int ALL = ADDRESSES | LINKS_AND_ROUTES | 0x4 | 1 << 23 | 1 << 24;
 
-    private static final NativeFunction OPTION =
-            NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
+    /** The size limit of the MAC cache. A full cache is cleared, so every flow must look up its route again. */
+    private static final int MAX_NEIGHBOURS = 65536;
 
-    private final Descriptor socket;
+    private final Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
     private final InterruptiblePoll poll;
-    private final NeighbourChanges neighbours = new NeighbourChanges();
+    private final Map<Neighbour, ByteBuffer> macs = new HashMap<>();
+
+    private record Neighbour(int interfaceIndex, ByteBuffer address) {}
 
     public NetworkChanges(int groups) {
-        this.socket = listening(groups);
-        this.poll = new InterruptiblePoll(socket);
-    }
-
-    private static Descriptor listening(int groups) {
-        Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
         try (Arena arena = Arena.ofConfined()) {
-            OPTION.callErrno(
+            Libc.SETSOCKOPT.callErrno(
                     socket.number(), Libc.SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
-            byte[] address = new NetlinkBody()
-                    .numbers(NetlinkSocket.AF_NETLINK, 0, groups)
-                    .bytes(); // struct sockaddr_nl
-            Libc.bind("listening for network changes", socket, address);
-            return socket;
+            NetlinkBody address = new NetlinkBody().numbers(NetlinkSocket.AF_NETLINK, 0, groups); // struct sockaddr_nl
+            Libc.bind("listening for network changes", socket, address.bytes());
         } catch (RuntimeException refused) {
             socket.close();
             throw refused;
         }
+        this.poll = new InterruptiblePoll(socket);
     }
 
-    /**
-     * Waits for a network change that can invalidate a cached next hop. Returns false after {@link #close}. Neighbour
-     * events that leave the MAC address unchanged are ignored.
-     */
+    /** Waits for a network change that can invalidate a cached next hop. Returns false after {@link #close}. */
     public boolean await() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(65536, 8);
@@ -99,48 +88,35 @@ public final class NetworkChanges implements AutoCloseable {
             } else if (bytes <= 0) {
                 return changed;
             } else {
-                changed |= neighbours.isRelevant(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
+                List<NetlinkMessage> events =
+                        NetlinkMessage.all(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
+                changed |= events.isEmpty(); // a truncated datagram could contain any event
+                for (NetlinkMessage event : events) {
+                    changed |= isRelevant(event);
+                }
             }
         }
     }
 
     /**
-     * Filters netlink neighbour events. Only a changed or lost MAC address invalidates a cached next hop. The kernel also
-     * reports every transition between reachable and stale, about twice a minute per neighbour; those are ignored.
+     * Whether an event can invalidate a cached next hop. A neighbour event counts only if a MAC address changed or was
+     * lost. The kernel also reports every transition between reachable and stale, about twice a minute per neighbour.
      */
-    private static final class NeighbourChanges {
-
-        /** The size limit of the MAC cache. A full cache is cleared, so every flow must look up its route again. */
-        private static final int MAX_NEIGHBOURS = 65536;
-
-        private final Map<Key, ByteBuffer> addresses = new HashMap<>();
-
-        private record Key(int interfaceIndex, ByteBuffer destination) {}
-
-        /** Whether a netlink datagram has a relevant event. A neighbour event counts only if the MAC address changed. */
-        boolean isRelevant(byte[] datagram) {
-            List<NetlinkMessage> messages = NetlinkMessage.all(datagram);
-            boolean isRelevant = messages.isEmpty(); // a truncated datagram could contain any event
-            for (NetlinkMessage message : messages) {
-                boolean isNeighbour =
-                        message.type() == Neighbours.RTM_NEWNEIGH || message.type() == Neighbours.RTM_DELNEIGH;
-                isRelevant |=
-                        !isNeighbour || changes(Neighbours.entry(message), message.type() == Neighbours.RTM_DELNEIGH);
-            }
-            return isRelevant;
+    private boolean isRelevant(NetlinkMessage event) {
+        boolean isDeleted = event.type() == Neighbours.RTM_DELNEIGH;
+        if (!isDeleted && event.type() != Neighbours.RTM_NEWNEIGH) {
+            return true;
         }
-
-        private boolean changes(Neighbours.Entry entry, boolean isDeleted) {
-            Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
-            ByteBuffer address = ByteBuffer.wrap(entry.mac());
-            if (isDeleted || !address.hasRemaining()) {
-                // A deleted or unresolved neighbour matters only if it had a MAC address, which flows may have cached.
-                return addresses.remove(key) != null || address.hasRemaining();
-            }
-            if (addresses.size() >= MAX_NEIGHBOURS) {
-                addresses.clear();
-            }
-            return !address.equals(addresses.put(key, address));
+        Neighbours.Entry entry = Neighbours.entry(event);
+        Neighbour neighbour = new Neighbour(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
+        ByteBuffer mac = ByteBuffer.wrap(entry.mac());
+        if (isDeleted || !mac.hasRemaining()) {
+            // A deleted or unresolved neighbour matters only if it had a MAC address, which flows may have cached.
+            return macs.remove(neighbour) != null || mac.hasRemaining();
         }
+        if (macs.size() >= MAX_NEIGHBOURS) {
+            macs.clear();
+        }
+        return !mac.equals(macs.put(neighbour, mac));
     }
 }

@@ -72,13 +72,11 @@ public record NetworkLink(
 
     private static NetworkLink of(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(LINK);
-        // IFLA_LINK is ignored for veth and netkit, where it names the other end of the pair instead of a parent.
         NetlinkMessage.Attributes info = attributes.nested(IFLA_LINKINFO);
         Optional<String> kind = info.text(IFLA_INFO_KIND);
-        boolean isPair = kind.filter(name -> name.equals("veth") || name.equals("netkit"))
-                .isPresent();
-        boolean isMember =
-                info.text(IFLA_INFO_SLAVE_KIND).filter("bond"::equals).isPresent();
+        // IFLA_LINK is ignored for veth and netkit, where it names the other end of the pair instead of a parent.
+        boolean isPair = List.of("veth", "netkit").contains(kind.orElse(""));
+        boolean isMember = info.text(IFLA_INFO_SLAVE_KIND).orElse("").equals("bond");
         byte[] state = info.nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BOND_SLAVE_STATE);
         int index = message.body().getInt(4);
         int lower = isPair || attributes.has(IFLA_LINK_NETNSID) ? 0 : attributes.number(IFLA_LINK);

@@ -18,7 +18,6 @@ public final class OwnAddresses {
     /** An address of this host (4 or 16 bytes in network order), with its interface and prefix length. */
     public record Held(int interfaceIndex, byte[] address, int prefixLength) {}
 
-    /** The addresses, each with 4 or 16 bytes in network order. */
     public static List<byte[]> all() {
         return held().stream().map(Held::address).toList();
     }

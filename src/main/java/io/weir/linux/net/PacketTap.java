@@ -14,7 +14,6 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -26,7 +25,6 @@ public final class PacketTap implements AutoCloseable {
     private static final short AF_PACKET = 17;
     private static final byte ETH_P_ALL = 3;
     private static final int SO_ATTACH_FILTER = 26;
-    private static final short POLLIN = 1;
     private static final int PACKET_HOST = 0;
 
     /** The size of struct sockaddr_ll. */
@@ -39,10 +37,8 @@ public final class PacketTap implements AutoCloseable {
     private static final short JUMP_IF_EQUAL = 0x15;
     private static final short RETURN = 0x06;
     private static final int SKF_AD_PKTTYPE = -0x1000 + 4;
+    private static final int SOCK_FPROG_BYTES = 16;
 
-    private static final NativeFunction SET_OPTION =
-            NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction POLL = NativeFunction.libc("poll", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
@@ -52,44 +48,43 @@ public final class PacketTap implements AutoCloseable {
     /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */
     public record Arrival(int interfaceIndex, ByteBuffer head) {}
 
-    private record Instruction(short code, int skippedIfFalse, int operand) {}
-
     /** Captures the packets that contain {@code word} at {@code offset} bytes from the start of the IP header. */
     public PacketTap(int offset, int word) {
         try (Arena arena = Arena.ofConfined()) {
-            filter(
-                    arena,
-                    List.of(
-                            new Instruction(LOAD_WORD, 0, offset),
-                            new Instruction(JUMP_IF_EQUAL, 3, word),
-                            new Instruction(LOAD_WORD, 0, SKF_AD_PKTTYPE),
-                            new Instruction(JUMP_IF_EQUAL, 1, PACKET_HOST),
-                            new Instruction(RETURN, 0, HEAD_BYTES),
-                            new Instruction(RETURN, 0, 0)));
+            attachFilter(arena, offset, word);
             ByteBuffer everywhere = ByteBuffer.allocate(ADDRESS_BYTES).order(ByteOrder.nativeOrder());
-            Libc.bind(
-                    "binding a packet socket",
-                    socket,
-                    everywhere.putShort(AF_PACKET).put(3, ETH_P_ALL).array());
+            everywhere.putShort(AF_PACKET).put(3, ETH_P_ALL);
+            Libc.bind("binding a packet socket", socket, everywhere.array());
         } catch (RuntimeException failed) {
             socket.close();
             throw failed;
         }
     }
 
-    private void filter(Arena arena, List<Instruction> instructions) {
-        MemorySegment code = arena.allocate(8L * instructions.size(), 8);
-        ByteBuffer bytes = code.asByteBuffer().order(ByteOrder.nativeOrder());
-        instructions.forEach(next -> bytes.putShort(next.code())
-                .put((byte) 0)
-                .put((byte) next.skippedIfFalse())
-                .putInt(next.operand()));
-        MemorySegment program = arena.allocate(16, 8); // struct sock_fprog
-        program.set(JAVA_SHORT, 0, (short) instructions.size());
-        program.set(ADDRESS, 8, code);
-        SET_OPTION.checkErrno(
-                "filtering a packet socket", socket.number(), Libc.SOL_SOCKET, SO_ATTACH_FILTER, program, (int)
-                        program.byteSize());
+    private void attachFilter(Arena arena, int offset, int word) {
+        long[] code = {
+            instruction(LOAD_WORD, 0, offset),
+            instruction(JUMP_IF_EQUAL, 3, word),
+            instruction(LOAD_WORD, 0, SKF_AD_PKTTYPE),
+            instruction(JUMP_IF_EQUAL, 1, PACKET_HOST),
+            instruction(RETURN, 0, HEAD_BYTES),
+            instruction(RETURN, 0, 0)
+        };
+        MemorySegment program = arena.allocate(SOCK_FPROG_BYTES, 8);
+        program.set(JAVA_SHORT, 0, (short) code.length);
+        program.set(ADDRESS, 8, arena.allocateFrom(JAVA_LONG, code));
+        Libc.SETSOCKOPT.checkErrno(
+                "filtering a packet socket",
+                socket.number(),
+                Libc.SOL_SOCKET,
+                SO_ATTACH_FILTER,
+                program,
+                SOCK_FPROG_BYTES);
+    }
+
+    /** Encodes a struct sock_filter for a little-endian CPU. */
+    private static long instruction(long opcode, long skippedIfFalse, long operand) {
+        return opcode | skippedIfFalse << 24 | operand << 32;
     }
 
     /** Sends a frame with this content to all hosts on a link. */
@@ -105,24 +100,17 @@ public final class PacketTap implements AutoCloseable {
     /** Returns the next packet; empty after the timeout, or if a signal interrupts the wait. */
     public Optional<Arrival> next(Duration timeout) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment pollFd = arena.allocateFrom(JAVA_INT, socket.number(), 0); // struct pollfd
-            pollFd.set(JAVA_SHORT, 4, POLLIN);
-            if (POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
+            MemorySegment pollFd = arena.allocateFrom(JAVA_INT, socket.number(), Libc.POLLIN); // struct pollfd
+            if (Libc.POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
                 return Optional.empty();
             }
             MemorySegment head = arena.allocate(HEAD_BYTES);
             MemorySegment from = arena.allocate(ADDRESS_BYTES, 4);
-            long bytes = (long) RECEIVE.checkErrno(
-                    "reading a packet",
-                    socket.number(),
-                    head,
-                    head.byteSize(),
-                    0,
-                    from,
-                    arena.allocateFrom(JAVA_INT, ADDRESS_BYTES));
-            return Optional.of(new Arrival(
-                    from.get(JAVA_INT, 4),
-                    ByteBuffer.wrap(head.asSlice(0, bytes).toArray(JAVA_BYTE))));
+            MemorySegment fromSize = arena.allocateFrom(JAVA_INT, ADDRESS_BYTES);
+            long bytes = (long)
+                    RECEIVE.checkErrno("reading a packet", socket.number(), head, head.byteSize(), 0, from, fromSize);
+            byte[] captured = head.asSlice(0, bytes).toArray(JAVA_BYTE);
+            return Optional.of(new Arrival(from.get(JAVA_INT, 4), ByteBuffer.wrap(captured)));
         }
     }
 

@@ -82,10 +82,8 @@ public record RateLimitedVeth(int first, int second) {
         NetlinkBody info = new NetlinkBody()
                 .put(IFLA_INFO_KIND, "veth")
                 .put(IFLA_INFO_DATA, new NetlinkBody().put(VETH_INFO_PEER, peer));
-        change(
-                "creating the interfaces " + first + " and " + second,
-                RTM_NEWLINK,
-                link(0).put(IFLA_IFNAME, first).put(IFLA_MTU, MAX_MTU).put(IFLA_LINKINFO, info));
+        NetlinkBody link = link(0).put(IFLA_IFNAME, first).put(IFLA_MTU, MAX_MTU);
+        change("creating the interfaces " + first + " and " + second, RTM_NEWLINK, link.put(IFLA_LINKINFO, info));
     }
 
     public static void remove(String name) {
@@ -116,16 +114,12 @@ public record RateLimitedVeth(int first, int second) {
                 .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
                 .numbers(0, 0, 0)
                 .numbers(queueLimit, 0, 0);
-        change(
-                "limiting the queue of interface " + index,
-                RTM_NEWQDISC,
-                NetlinkMessage.NLM_F_CREATE | NetlinkMessage.NLM_F_REPLACE,
-                new NetlinkBody()
-                        .numbers(0, index, 0, TC_H_ROOT, 0)
-                        .put(TCA_KIND, "tbf")
-                        .put(
-                                TCA_OPTIONS,
-                                new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU)));
+        NetlinkBody qdisc = new NetlinkBody()
+                .numbers(0, index, 0, TC_H_ROOT, 0)
+                .put(TCA_KIND, "tbf")
+                .put(TCA_OPTIONS, new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU));
+        int flags = NetlinkMessage.NLM_F_CREATE | NetlinkMessage.NLM_F_REPLACE;
+        change("limiting the queue of interface " + index, RTM_NEWQDISC, flags, qdisc);
     }
 
     /** Starts a message with a struct ifinfomsg. If the index is 0, the caller must add the interface's name. */

@@ -10,7 +10,10 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Reads kernel routes (RTM_GETROUTE) in the calling thread's network namespace. Lookups apply the policy rules. */
+/**
+ * Reads kernel routes (RTM_GETROUTE) in the calling thread's network namespace. Lookups apply the policy rules. All
+ * addresses have 4 or 16 bytes in network order.
+ */
 public final class RoutingTable implements AutoCloseable {
 
     static final short RTM_NEWROUTE = 24;
@@ -37,11 +40,7 @@ public final class RoutingTable implements AutoCloseable {
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
-    /**
-     * Returns the outgoing interface for a destination address (4 or 16 bytes in network order).
-     *
-     * @return empty if there is no route, if the route rejects packets, or if the address belongs to this host
-     */
+    /** Returns empty if there is no route, if the route rejects packets, or if the address belongs to this host. */
     public OptionalInt interfaceTo(byte[] address) {
         return routes(address, 0, RTN_UNICAST)
                 .filter(route -> route.has(RTA_OIF))
@@ -50,11 +49,9 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * Returns the source address that this host would use to reach {@code address}. Addresses have 4 or 16 bytes in
-     * network order.
+     * Returns this host's source address for a destination; empty in the same cases as {@link #interfaceTo}.
      *
      * @param interfaceIndex the zone of a link-local address; otherwise 0
-     * @return empty in the same cases as {@link #interfaceTo}
      */
     public Optional<byte[]> sourceTo(byte[] address, int interfaceIndex) {
         return source(address, interfaceIndex, RTN_UNICAST);
@@ -72,7 +69,6 @@ public final class RoutingTable implements AutoCloseable {
                 .findFirst();
     }
 
-    /** Whether an address (4 or 16 bytes in network order) belongs to this host. */
     public boolean isOwn(byte[] address) {
         return routes(address, 0, RTN_LOCAL).findAny().isPresent();
     }
@@ -96,9 +92,6 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * A route.
-     *
-     * @param destination the prefix: 4 or 16 bytes in network order
      * @param priority the metric; the lowest one for a prefix applies
      * @param isLocal whether the destination is an address of this host
      * @param hops the next hops; empty unless it is a unicast route
@@ -116,10 +109,7 @@ public final class RoutingTable implements AutoCloseable {
     /** A next hop. {@code gateway} has 4 or 16 bytes, or is empty if the destination is on the link. */
     public record Hop(int interfaceIndex, byte[] gateway) {}
 
-    /**
-     * Passes each route of all routing tables to {@code reader} without building a list, because a router can have a
-     * million routes.
-     */
+    /** Streams the routes of all routing tables to {@code reader}, because a router can have a million routes. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {
@@ -132,18 +122,16 @@ public final class RoutingTable implements AutoCloseable {
 
     private static Route route(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(ROUTE);
-        int type = message.body().get(TYPE);
-        int addressBytes = message.body().get(0) == Libc.AF_INET6 ? 16 : 4;
+        ByteBuffer header = message.body();
+        int type = header.get(TYPE);
         return new Route(
-                attributes.has(RTA_TABLE)
-                        ? attributes.number(RTA_TABLE)
-                        : message.body().get(4) & 0xff,
-                Arrays.copyOf(attributes.bytes(RTA_DST), addressBytes),
-                message.body().get(1) & 0xff,
+                attributes.has(RTA_TABLE) ? attributes.number(RTA_TABLE) : header.get(4) & 0xff,
+                Arrays.copyOf(attributes.bytes(RTA_DST), header.get(0) == Libc.AF_INET6 ? 16 : 4),
+                header.get(1) & 0xff,
                 attributes.number(RTA_PRIORITY),
                 type == RTN_LOCAL,
                 type == RTN_UNICAST ? hops(attributes) : List.of(),
-                message.body().get(5) & 0xff);
+                header.get(5) & 0xff);
     }
 
     private static List<Hop> hops(NetlinkMessage.Attributes attributes) {
@@ -153,16 +141,16 @@ public final class RoutingTable implements AutoCloseable {
                     : List.of();
         }
         List<Hop> hops = new ArrayList<>();
-        ByteBuffer paths = attributes.values().get(RTA_MULTIPATH);
+        ByteBuffer paths = attributes.value(RTA_MULTIPATH);
         int at = 0;
-        while (paths != null && at + NEXT_HOP <= paths.limit()) {
+        while (at + NEXT_HOP <= paths.limit()) {
             int length = paths.getShort(at) & 0xffff;
             if (length < NEXT_HOP || at + length > paths.limit()) {
                 break;
             }
             ByteBuffer path = paths.slice(at, length).order(paths.order());
             hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, NEXT_HOP))));
-            at += (length + 3) / 4 * 4;
+            at += NetlinkMessage.aligned(length);
         }
         return hops;
     }

@@ -42,17 +42,17 @@ public record XdpFeatures(long bits) {
 
     /** The features by interface index; empty if the kernel does not report them. */
     public static Optional<Map<Integer, XdpFeatures>> all() {
-        try (NetlinkSocket socket = NetlinkSocket.generic()) {
+        try (NetlinkSocket socket = new NetlinkSocket(NetlinkSocket.NETLINK_GENERIC)) {
             int family = family(socket);
             if (family == 0) {
                 return Optional.empty();
             }
             Map<Integer, XdpFeatures> features = new HashMap<>();
-            socket.list("XDP features", family, new byte[] {NETDEV_CMD_DEV_GET, 1, 0, 0}).stream()
-                    .map(message -> message.attributes(HEADER))
-                    .forEach(device -> features.put(
-                            device.number(NETDEV_A_DEV_IFINDEX),
-                            new XdpFeatures(device.longNumber(NETDEV_A_DEV_XDP_FEATURES))));
+            socket.forEach("XDP features", family, new byte[] {NETDEV_CMD_DEV_GET, 1, 0, 0}, message -> {
+                NetlinkMessage.Attributes device = message.attributes(HEADER);
+                long bits = device.longNumber(NETDEV_A_DEV_XDP_FEATURES);
+                features.put(device.number(NETDEV_A_DEV_IFINDEX), new XdpFeatures(bits));
+            });
             return Optional.of(features);
         }
     }

@@ -1,4 +1,2 @@
-/**
- * Provides netlink access to interfaces, addresses, routes, neighbours and nftables chains. Also provides raw sockets.
- */
+/** Provides raw sockets, and netlink access to interfaces, addresses, routes, neighbours and nftables chains. */
 package io.weir.linux.net;

@@ -5,7 +5,7 @@ import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.linux.KernelFile;
-import io.weir.linux.files.TrustedProcess;
+import io.weir.linux.files.Trust;
 import io.weir.model.IpAddress;
 import io.weir.node.vip.KeepalivedFile;
 import io.weir.node.vip.VipWatch;
@@ -131,7 +131,7 @@ public final class HeldVips {
                         .map(Path::of)
                         .filter(program -> program.endsWith(KEEPALIVED))
                         .isPresent())
-                .filter(process -> TrustedProcess.is(process.pid()))
+                .filter(process -> Trust.isTrustedProcess(process.pid()))
                 .filter(process -> namespace(process.pid()).equals(here))
                 .findFirst();
     }

@@ -1,7 +1,7 @@
 package io.weir.node.host;
 
 import io.weir.linux.KernelFile;
-import io.weir.linux.files.TrustedProcess;
+import io.weir.linux.files.Trust;
 import io.weir.node.vip.KeepalivedFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole.Told;
@@ -58,7 +58,7 @@ public final class InferredRoles implements VipWatch.Inference {
     private static Stream<List<String>> keepalived(long pid) {
         List<String> words =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
-        return words.getFirst().matches("(.*/)?keepalived") && TrustedProcess.is(pid)
+        return words.getFirst().matches("(.*/)?keepalived") && Trust.isTrustedProcess(pid)
                 ? Stream.of(words)
                 : Stream.empty();
     }

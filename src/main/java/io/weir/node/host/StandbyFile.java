@@ -3,7 +3,6 @@ package io.weir.node.host;
 
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -30,18 +29,16 @@ public record StandbyFile(Path path, Path untilReboot) {
 
     /** Creates or removes the file. Syncs the directory before returning, because a reboot may follow at once. */
     public void set(boolean standby) throws IOException {
-        if (!standby && Files.exists(untilReboot)) {
-            OwnFiles.remove(untilReboot);
-        }
         if (standby) {
             OwnFiles.replace(path, "", OwnFiles.FOR_ALL);
-        } else if (exists()) {
-            OwnFiles.remove(path);
-        } else {
             return;
         }
-        try (FileChannel directory = FileChannel.open(path.resolveSibling("."))) {
-            directory.force(true);
+        if (Files.exists(untilReboot)) {
+            OwnFiles.remove(untilReboot);
+        }
+        if (exists()) {
+            OwnFiles.remove(path);
+            OwnFiles.syncParent(path);
         }
     }
 }
