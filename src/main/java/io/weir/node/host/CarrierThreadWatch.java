@@ -50,15 +50,13 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // The task from check() did not finish in time. A deadlock would block every carrier. So if a carrier is free,
-        // the task was only waiting for CPU time.
+        // A deadlock blocks every carrier. If one is free, the task from check() was only waiting for CPU time.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
         // The JDK starts a new carrier thread only if a task arrives in an empty queue, or if the queue becomes full.
-        // The queue is not empty, because it still holds the task that check() started. So fill the queue with no-op
-        // tasks until a carrier thread starts.
+        // The queue still holds the task from check(), so fill it with empty tasks until a carrier thread starts.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

@@ -43,14 +43,13 @@ public final class EndpointProbes {
     }
 
     private void probe(ProbeRequest request) {
-        request.target()
-                .ifPresent(target -> send(
-                        request.source(),
-                        new Flow.Peer(target.address(), target.port()),
-                        target.zone()
-                                .map(zone -> NetworkInterfaces.index(zone).orElse(0))
-                                .orElse(0),
-                        request.isDeleted() ? TcpSegment.SYN : TcpSegment.ACK));
+        request.target().ifPresent(target -> {
+            int zone = target.zone()
+                    .map(name -> NetworkInterfaces.index(name).orElse(0))
+                    .orElse(0);
+            int flags = request.isDeleted() ? TcpSegment.SYN : TcpSegment.ACK;
+            send(request.source(), new Flow.Peer(target.address(), target.port()), zone, flags);
+        });
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 

@@ -3,11 +3,7 @@ package io.weir.node.host;
 import io.weir.model.Outage;
 import java.util.List;
 
-/**
- * The result of one check of the host or the configuration, as {@code weir doctor} prints it.
- *
- * @param text one line, which includes advice unless the level is GOOD
- */
+/** One line of {@code weir doctor}: the result of a check, with advice unless the level is GOOD. */
 public record Finding(Level level, String text) {
 
     /** The severity of a finding, with the most severe first. */

@@ -36,7 +36,15 @@ final class Firewall {
     /** The size limit of nft's output, enough for about 5,000 rules. Parsing takes ten times this size in heap. */
     private static final int MAX_BYTES = 2 << 20;
 
-    private final List<JsonNode> baseChains = new ArrayList<>();
+    /** A chain that is attached to a hook. {@code key} is a result of {@link Firewall#key}. */
+    private record BaseChain(String key, String family, String hook, Outcome policy) {
+
+        boolean appliesTo(FirewallPacket packet) {
+            return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
+        }
+    }
+
+    private final List<BaseChain> baseChains = new ArrayList<>();
     private final Map<String, List<JsonNode>> rules = new HashMap<>();
 
     private Firewall(JsonNode ruleset) {
@@ -46,25 +54,21 @@ final class Firewall {
             JsonNode rule = item.path("rule");
             JsonNode table = item.path("table");
             if (mayBeDormant(table)) {
-                dormant.add(
-                        table.path("family").asText() + " " + table.path("name").asText());
+                dormant.add(text(table, "family") + " " + text(table, "name"));
             }
-            if (chain.has("hook")
-                    && !dormant.contains(chain.path("family").asText() + " "
-                            + chain.path("table").asText())) {
-                baseChains.add(chain);
+            String family = text(chain, "family");
+            if (chain.has("hook") && !dormant.contains(family + " " + text(chain, "table"))) {
+                Outcome policy = text(chain, "policy").equals("drop") ? Outcome.DROPPED : Outcome.ACCEPTED;
+                baseChains.add(new BaseChain(key(chain, text(chain, "name")), family, text(chain, "hook"), policy));
             }
             if (rule.isObject()) {
-                rules.computeIfAbsent(key(rule, rule.path("chain").asText()), _ -> new ArrayList<>())
+                rules.computeIfAbsent(key(rule, text(rule, "chain")), _ -> new ArrayList<>())
                         .add(rule);
             }
         }
     }
 
-    /**
-     * Reads the rules of this process's network namespace. Returns empty if nft is missing or not permitted, or if
-     * there are too many rules.
-     */
+    /** Reads this network namespace's rules; empty if nft is missing or not permitted, or the ruleset is too large. */
     static Optional<Firewall> ofThisHost() {
         try {
             Process nft = new ProcessBuilder(COMMAND)
@@ -101,32 +105,24 @@ final class Firewall {
 
     /** Whether any chain is attached to the hook. */
     boolean filters(String hook) {
-        return baseChains.stream().anyMatch(chain -> chain.path("hook").asText().equals(hook));
+        return baseChains.stream().anyMatch(chain -> chain.hook().equals(hook));
     }
 
     /** Returns the chain that is certain to drop the packet, such as "inet filter input"; empty if there is none. */
     Optional<String> dropping(FirewallPacket packet) {
         return baseChains.stream()
-                .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && appliesTo(chain, packet))
-                .filter(chain -> evaluate(chain, packet, Outcome.DROPPED) == Outcome.DROPPED)
-                .map(chain -> key(chain, chain.path("name").asText()))
+                .filter(chain -> chain.hook().equals(packet.hook()) && chain.appliesTo(packet))
+                .filter(chain -> isCertain(chain, packet, Outcome.DROPPED))
+                .map(BaseChain::key)
                 .findFirst();
     }
 
-    /**
-     * Whether firewalld manages the chain. If so, adding a rule with nft is no remedy, because firewalld discards such
-     * rules.
-     *
-     * @param chain a result of {@link #dropping}
-     */
+    /** Whether firewalld manages a chain from {@link #dropping}, and so would discard a rule added with nft. */
     static boolean isFirewalld(String chain) {
         return chain.startsWith(FIREWALLD);
     }
 
-    /**
-     * Returns the firewalld zone of the packet's interface. Two chains are searched, because different firewalld
-     * versions select the zone in different chains.
-     */
+    /** Returns the zone of the packet's interface. The chain that selects it depends on the version of firewalld. */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())
@@ -141,32 +137,22 @@ final class Firewall {
     /** Whether every chain on a forwarded packet's path is certain to accept the packet. */
     boolean passes(FirewallPacket packet) {
         return baseChains.stream()
-                .filter(chain -> FORWARD_HOOKS.contains(chain.path("hook").asText())
-                        && (appliesTo(chain, packet)
-                                || chain.path("family").asText().equals("netdev")))
-                .allMatch(chain -> evaluate(chain, packet, Outcome.ACCEPTED) == Outcome.ACCEPTED);
+                .filter(chain -> FORWARD_HOOKS.contains(chain.hook()))
+                .filter(chain -> chain.appliesTo(packet) || chain.family().equals("netdev"))
+                .allMatch(chain -> isCertain(chain, packet, Outcome.ACCEPTED));
     }
 
-    private static boolean appliesTo(JsonNode chain, FirewallPacket packet) {
-        String family = chain.path("family").asText();
-        return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
-    }
-
-    /**
-     * Finds out what a base chain does with the packet. The chain's policy applies if no rule decides.
-     *
-     * @param wanted the outcome that the caller wants to prove, ACCEPTED or DROPPED. The method returns
-     *     {@code wanted} only if the rules that Weir cannot evaluate make no difference
-     */
-    private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
-        Outcome outcome = new FirewallWalk(rules, packet, wanted)
-                .through(key(chain, chain.path("name").asText()), 0);
-        return outcome != Outcome.ENDED
-                ? outcome
-                : chain.path("policy").asText().equals("drop") ? Outcome.DROPPED : Outcome.ACCEPTED;
+    /** Whether the chain's outcome is {@code wanted}, regardless of the rules that Weir cannot evaluate. */
+    private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome wanted) {
+        Outcome outcome = new FirewallWalk(rules, packet, wanted).through(chain.key(), 0);
+        return (outcome == Outcome.ENDED ? chain.policy() : outcome) == wanted;
     }
 
     static String key(JsonNode item, String chain) {
-        return item.path("family").asText() + " " + item.path("table").asText() + " " + chain;
+        return text(item, "family") + " " + text(item, "table") + " " + chain;
+    }
+
+    static String text(JsonNode item, String field) {
+        return item.path(field).asText();
     }
 }

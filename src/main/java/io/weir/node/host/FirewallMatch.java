@@ -1,7 +1,8 @@
 package io.weir.node.host;
 
+import static io.weir.node.host.Firewall.text;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.Map;
 import java.util.Optional;
 
 /** Whether a packet matches an expression of nftables (libnftables-json(5)). */
@@ -11,18 +12,16 @@ enum FirewallMatch {
     /** The expression is not supported, or depends on an unknown property of the packet. */
     MAYBE;
 
-    private static final int WILDCARD = '*';
-
     FirewallMatch and(FirewallMatch other) {
-        return this == NO || other == NO ? NO : this == MAYBE || other == MAYBE ? MAYBE : YES;
+        return this == YES || other == NO ? other : this;
     }
 
     private FirewallMatch or(FirewallMatch other) {
-        return this == YES || other == YES ? YES : this == MAYBE || other == MAYBE ? MAYBE : NO;
+        return this == NO || other == YES ? other : this;
     }
 
     private FirewallMatch not() {
-        return this == YES ? NO : this == NO ? YES : MAYBE;
+        return this == MAYBE ? MAYBE : of(this == NO);
     }
 
     static FirewallMatch of(JsonNode match, FirewallPacket packet) {
@@ -40,24 +39,21 @@ enum FirewallMatch {
         if (lacksHeader(left, packet)) {
             return NO;
         }
-        Optional<Object> value = value(left, packet);
+        String kind = kindOf(left);
+        JsonNode field = left.path(kind);
+        Optional<?> value = kind.equals("payload")
+                ? packet.value(text(field, "protocol"), text(field, "field"))
+                : packet.value(kind, text(field, "key"));
         return value.isEmpty() ? MAYBE : equal(value.get(), right);
     }
 
-    private static boolean lacksHeader(JsonNode left, FirewallPacket packet) {
-        return left.has("payload")
-                && !packet.has(left.path("payload").path("protocol").asText());
+    /** Returns the kind of an expression or a statement, which is the name of its only property. */
+    static String kindOf(JsonNode item) {
+        return item.fieldNames().hasNext() ? item.fieldNames().next() : "";
     }
 
-    private static Optional<Object> value(JsonNode left, FirewallPacket packet) {
-        for (Map.Entry<String, JsonNode> part : left.properties()) {
-            JsonNode what = part.getValue();
-            return part.getKey().equals("payload")
-                    ? packet.value(
-                            what.path("protocol").asText(), what.path("field").asText())
-                    : packet.value(part.getKey(), what.path("key").asText());
-        }
-        return Optional.empty();
+    private static boolean lacksHeader(JsonNode left, FirewallPacket packet) {
+        return left.has("payload") && !packet.has(text(left.path("payload"), "protocol"));
     }
 
     private static FirewallMatch equal(Object value, JsonNode right) {
@@ -75,12 +71,10 @@ enum FirewallMatch {
         if (right.isIntegralNumber() && value instanceof Integer number) {
             return of(right.asInt() == number);
         }
-        if (right.isTextual() && value instanceof String text) {
-            String pattern = right.asText();
-            boolean isPrefix = !pattern.isEmpty() && pattern.charAt(pattern.length() - 1) == WILDCARD;
-            return pattern.startsWith("@")
-                    ? MAYBE
-                    : of(isPrefix ? text.startsWith(pattern.substring(0, pattern.length() - 1)) : text.equals(pattern));
+        String pattern = right.asText();
+        if (right.isTextual() && !pattern.startsWith("@") && value instanceof String text) { // @ refers to a named set
+            boolean isPrefix = pattern.endsWith("*");
+            return of(isPrefix ? text.startsWith(pattern.substring(0, pattern.length() - 1)) : text.equals(pattern));
         }
         return MAYBE;
     }

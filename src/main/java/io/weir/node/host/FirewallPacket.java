@@ -4,15 +4,12 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. The sample has values for only some packet fields. If a rule tests any
- * other field, we cannot tell whether the rule matches.
+ * A sample packet for evaluating nftables rules. Empty ports and all fields that are not listed here are unknown.
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables
  * @param from the input interface
  * @param to the output interface; empty for "input"
- * @param sourcePort the source port; empty if unknown
- * @param destinationPort the destination port; empty if unknown
  * @param state the conntrack state: "new" or "invalid"
  */
 record FirewallPacket(
@@ -37,7 +34,7 @@ record FirewallPacket(
     }
 
     /** Returns the packet's value for an nftables expression such as "meta iif"; empty if the value is unknown. */
-    Optional<Object> value(String group, String key) {
+    Optional<?> value(String group, String key) {
         return switch (group + " " + key) {
             case "meta iif", "meta iifname" -> Optional.of(from);
             case "meta oif", "meta oifname" -> Optional.of(to.orElse(""));
@@ -46,8 +43,8 @@ record FirewallPacket(
             case "ct state" -> Optional.of(state);
             // Weir translates addresses without conntrack, so the packet has no status such as dnat.
             case "ct status" -> Optional.of("");
-            case "tcp sport", "udp sport", "th sport" -> sourcePort.map(port -> port);
-            case "tcp dport", "udp dport", "th dport" -> destinationPort.map(port -> port);
+            case "tcp sport", "udp sport", "th sport" -> sourcePort;
+            case "tcp dport", "udp dport", "th dport" -> destinationPort;
             default -> Optional.empty();
         };
     }

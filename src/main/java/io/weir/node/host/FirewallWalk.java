@@ -20,13 +20,13 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     private static final Set<String> HARMLESS =
             Set.of("counter", "log", "mangle", "comment", "notrack", "ct helper", "ct timeout");
 
+    private static final Set<String> VERDICTS =
+            Set.of("accept", "drop", "reject", "return", "continue", "jump", "goto", "queue", "masquerade", "snat");
+
     enum Outcome {
         ACCEPTED,
         DROPPED,
-        /**
-         * The chain ended without a verdict. If a jump led to this chain, evaluation continues after that jump.
-         * Otherwise the base chain's policy applies.
-         */
+        /** The chain ended without a verdict. Evaluation continues after the jump, or with the base chain's policy. */
         ENDED,
         /** The outcome is unknown, because it depends on a rule that cannot be evaluated. */
         UNSURE
@@ -50,13 +50,12 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     private Optional<Outcome> apply(JsonNode rule, int jumps) {
         FirewallMatch matches = FirewallMatch.YES;
         for (JsonNode statement : rule.path("expr")) {
-            String name =
-                    statement.fieldNames().hasNext() ? statement.fieldNames().next() : "";
+            String name = FirewallMatch.kindOf(statement);
             if (name.equals("match")) {
                 matches = matches.and(FirewallMatch.of(statement.path(name), packet));
             } else if (name.equals("vmap")) {
                 return applyVerdictMap(rule, statement.path(name), matches, jumps);
-            } else if (isVerdict(name)) {
+            } else if (VERDICTS.contains(name)) {
                 return applyVerdict(rule, statement, matches, jumps);
             } else if (!HARMLESS.contains(name)) {
                 matches = matches.and(FirewallMatch.MAYBE);
@@ -79,17 +78,9 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
                 && last.properties().stream().noneMatch(statement -> HARMLESS.contains(statement.getKey()));
     }
 
-    private static boolean isVerdict(String name) {
-        return switch (name) {
-            case "accept", "drop", "reject", "return", "continue", "jump", "goto", "queue", "masquerade", "snat" ->
-                true;
-            default -> false;
-        };
-    }
-
     private Optional<Outcome> applyVerdictMap(JsonNode rule, JsonNode map, FirewallMatch matches, int jumps) {
         if (!map.path("data").has("set")) {
-            return matches == FirewallMatch.NO ? Optional.empty() : Optional.of(Outcome.UNSURE);
+            return Optional.of(Outcome.UNSURE);
         }
         for (JsonNode element : map.path("data").path("set")) {
             FirewallMatch one = matches.and(FirewallMatch.equal(map.path("key"), element.path(0), packet));
@@ -120,8 +111,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
             case "drop", "reject" -> Outcome.DROPPED;
             case "accept", "masquerade", "snat" -> Outcome.ACCEPTED;
             case "return" -> Outcome.ENDED;
-            case "jump", "goto" ->
-                through(Firewall.key(rule, verdict.path(name).path("target").asText()), jumps + 1);
+            case "jump", "goto" -> through(Firewall.key(rule, Firewall.text(verdict.path(name), "target")), jumps + 1);
             default -> Outcome.UNSURE;
         };
         if (name.equals("continue") || (name.equals("jump") && outcome == Outcome.ENDED)) {

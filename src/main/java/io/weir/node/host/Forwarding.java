@@ -4,6 +4,7 @@ import io.weir.linux.KernelFile;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Outage;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -36,42 +37,38 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     public boolean isOff(String name, Family family) {
-        return off(name, family).findAny().isPresent();
+        return disabledSysctl(name, family).findAny().isPresent();
     }
 
     /**
-     * Reports a problem for each forwarding sysctl that is off. If the sysctl belongs to an attached interface, the
-     * problem also makes {@code GET /ready} fail.
-     *
-     * <p>If the sysctl belongs to a device stacked on an attached interface, such as a macvlan, the problem is only a
-     * warning. That is because the data path forwards most packets before they reach such a device.
+     * Reports each forwarding sysctl that is off. Only an attached interface makes {@code GET /ready} fail. A stacked
+     * device, such as a macvlan, does not, because the data path forwards most packets before they reach that device.
      *
      * @param families the address families of the targets on other hosts
      */
     public List<Outage> outages(Collection<String> attached, Set<Family> families) {
-        Map<String, Boolean> settings = new TreeMap<>();
+        Map<String, Boolean> failsReadiness = new TreeMap<>();
         for (Family family : families) {
             for (String name : attached) {
-                off(name, family).forEach(setting -> settings.put(setting, true));
+                disabledSysctl(name, family).forEach(setting -> failsReadiness.put(setting, true));
                 stacked.apply(name).stream()
-                        .flatMap(upper -> off(upper, family))
-                        .forEach(setting -> settings.putIfAbsent(setting, false));
+                        .flatMap(upper -> disabledSysctl(upper, family))
+                        .forEach(setting -> failsReadiness.putIfAbsent(setting, false));
             }
         }
-        return settings.entrySet().stream()
-                .map(setting -> new Outage(
-                        Outage.Kind.FORWARDING_OFF,
-                        "net/" + setting.getKey(),
-                        "IP forwarding is off: sysctl -w net/" + setting.getKey() + "=1",
-                        setting.getValue()))
-                .toList();
+        List<Outage> outages = new ArrayList<>();
+        failsReadiness.forEach((setting, unready) -> {
+            String text = "IP forwarding is off: sysctl -w net/" + setting + "=1";
+            outages.add(new Outage(Outage.Kind.FORWARDING_OFF, "net/" + setting, text, unready));
+        });
+        return outages;
     }
 
     /**
      * Returns the first forwarding sysctl that is 0. For IPv6, {@code conf/all} is checked first, because writing it
      * also sets the sysctl of every interface.
      */
-    private Stream<String> off(String name, Family family) {
+    private Stream<String> disabledSysctl(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")
                 : Stream.of(ALL_IPV6, "ipv6/conf/" + name + "/forwarding");

@@ -17,22 +17,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
- *
- * <p>This class reads the interfaces' addresses, because the VRRP roles that keepalived last reported may be stale.
+ * Finds the VIPs that VRRP has assigned to this host, even without a running node. It reads the interfaces' addresses,
+ * because the roles that keepalived last reported may be stale.
  *
  * <p>The result is empty if keepalived has never run or has shut down cleanly. If keepalived reported a role and then
  * died, the VIPs on the interfaces are still returned.
  */
 public final class HeldVips {
-
-    private static final String KEEPALIVED = "keepalived";
 
     /** Matches a VRRP socket in /proc/net/raw, where the protocol (112, or 0x70) appears as the local port. */
     private static final Pattern VRRP_SOCKET = Pattern.compile("(?m)^ *[0-9]+: [0-9A-F]+:0070 ");
@@ -40,12 +36,9 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Describes the VIPs that this host holds, for messages to the operator. An item normally looks like "192.0.2.1 on
-     * eth0". The VIPs come from the listeners in the pinned BPF maps.
-     *
-     * <p>This method may find no VIP because the maps are unreadable, or because a listener accepts any address. It
-     * then lists the VRRP instances in which this host is the master. For the instance "VI_1", the item is "those of
-     * VI_1".
+     * Describes each VIP of the pinned listeners that this host holds, as in "192.0.2.1 on eth0". If none is found
+     * because the maps are unreadable or a listener accepts any address, lists the VRRP instances in which this host is
+     * the master instead, as in "those of VI_1".
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -78,17 +71,14 @@ public final class HeldVips {
     }
 
     private static List<String> masters(Map<String, VipRole> roles) {
-        return new TreeMap<>(roles)
-                .entrySet().stream()
-                        .filter(role -> role.getValue() instanceof VipRole.Master)
-                        .map(role -> "those of " + role.getKey())
-                        .toList();
+        return roles.keySet().stream()
+                .sorted()
+                .filter(instance -> roles.get(instance) instanceof VipRole.Master)
+                .map(instance -> "those of " + instance)
+                .toList();
     }
 
-    /**
-     * Returns the listeners' addresses from the pinned BPF maps. Returns an empty Optional if no maps are pinned.
-     * Returns an empty set if maps are pinned but cannot be read.
-     */
+    /** Returns the listeners' addresses: no set if no BPF maps are pinned, and an empty set if they are unreadable. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -111,9 +101,8 @@ public final class HeldVips {
     }
 
     /**
-     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. The socket
-     * reveals keepalived even if Weir cannot see its process. That is the case if Weir runs as the service user or in a
-     * container.
+     * Whether any program has a VRRP socket in the calling thread's network namespace. The socket reveals keepalived
+     * even if Weir cannot see its process, because Weir runs as the service user or in a container.
      */
     public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")
@@ -126,11 +115,7 @@ public final class HeldVips {
         Optional<Path> here = namespace(ProcessHandle.current().pid());
         // Check the owner as well as the name, because any user can run a program called keepalived.
         return ProcessHandle.allProcesses()
-                .filter(process -> process.info()
-                        .command()
-                        .map(Path::of)
-                        .filter(program -> program.endsWith(KEEPALIVED))
-                        .isPresent())
+                .filter(process -> Path.of(process.info().command().orElse("")).endsWith("keepalived"))
                 .filter(process -> Trust.isTrustedProcess(process.pid()))
                 .filter(process -> namespace(process.pid()).equals(here))
                 .findFirst();
@@ -150,11 +135,8 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /**
-     * Returns the VIPs in keepalived's configuration file. Returns empty if keepalived is not running. Also returns
-     * empty if the file may not list all VIPs, for example because it uses variables.
-     */
-    static Optional<Set<IpAddress>> moving() {
+    /** The VIPs in the running keepalived's file; empty if it may not list all, for example because of variables. */
+    static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)
                 .filter(file -> file.isUnderstood()

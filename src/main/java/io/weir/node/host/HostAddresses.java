@@ -86,10 +86,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return families;
     }
 
-    /**
-     * Returns the Ethernet interface that has this address. That interface answers ARP or neighbour discovery requests
-     * for the address.
-     */
+    /** Returns the Ethernet interface that has this address, and so answers ARP or neighbour discovery for it. */
     public Optional<String> answering(IpAddress address) {
         return Optional.ofNullable(ethernet.get(address));
     }

@@ -7,6 +7,7 @@ import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,21 +57,17 @@ public final class HostListeners {
      * For example, its IPv4 VIP can be the NAT source address for the clients of its IPv6 VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
-        return resolved
-                .collect(Collectors.groupingBy(Proxy::name, LinkedHashMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .flatMap(parts -> {
-                    if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
-                        return parts.stream();
-                    }
-                    List<IpAddress> vips = parts.stream()
-                            .flatMap(part -> part.listen().addresses().stream())
-                            .toList();
-                    return parts.stream()
-                            .map(part -> part.withListen(part.listen().withAddresses(vips)))
-                            .limit(1);
-                });
+        Map<String, List<Proxy>> byName =
+                resolved.collect(Collectors.groupingBy(Proxy::name, LinkedHashMap::new, Collectors.toList()));
+        return byName.values().stream().flatMap(parts -> {
+            if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
+                return parts.stream();
+            }
+            List<IpAddress> vips = new ArrayList<>();
+            parts.forEach(part -> vips.addAll(part.listen().addresses()));
+            Proxy first = parts.getFirst();
+            return Stream.of(first.withListen(first.listen().withAddresses(vips)));
+        });
     }
 
     public static Set<String> interfaces(Desired desired) {

@@ -14,11 +14,12 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.node.host.Obstacles.Service;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -29,24 +30,49 @@ public final class HostObstacles {
 
     private final Obstacles host = Obstacles.ofThisHost();
     private final Settings settings;
-    private final List<Served> proxies;
+    private final List<Proxy> proxies;
+    private final Map<String, Set<Endpoint>> targetsByProxy = new HashMap<>();
     /** The outgoing interfaces of the targets that {@link #findPaths} has looked up. */
     private final Map<Endpoint, String> paths = new HashMap<>();
 
-    private record Served(Proxy proxy, Set<Endpoint> targets) {}
+    private HostObstacles(Desired desired) {
+        this.settings = desired.settings();
+        this.proxies = HostListeners.resolved(desired).proxies();
+        desired.proxies().forEach(proxy -> addTargets(proxy, proxy.fixedEndpoints()));
+    }
 
-    private HostObstacles(Settings settings, List<Served> proxies) {
-        this.settings = settings;
-        this.proxies = proxies;
+    private HostObstacles(Snapshot snapshot) {
+        Stream<Proxy> running = snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy);
+        this.settings = snapshot.settings().orElse(Settings.DEFAULT);
+        this.proxies = HostListeners.resolved(running).toList();
+        snapshot.proxies().forEach(status -> addTargets(status.proxy(), status.endpoints()));
+    }
+
+    private void addTargets(Proxy proxy, Stream<Endpoint> targets) {
+        targetsByProxy.put(proxy.name(), targets.collect(Collectors.toSet()));
+    }
+
+    private Set<Endpoint> targets(Proxy proxy) {
+        return targetsByProxy.getOrDefault(proxy.name(), Set.of());
+    }
+
+    private Set<Endpoint> targetsOfAll(Predicate<Proxy> selected) {
+        Set<Endpoint> all = new HashSet<>();
+        proxies.stream().filter(selected).forEach(proxy -> all.addAll(targets(proxy)));
+        return all;
+    }
+
+    private List<Service> services(Predicate<Proxy> selected) {
+        return proxies.stream()
+                .filter(selected)
+                .map(proxy -> new Service(proxy.listen(), targets(proxy)))
+                .toList();
     }
 
     /** Looks up the routes to the targets of some proxies. Each target costs a request to the kernel. */
     private void findPaths(Predicate<Proxy> needed) {
-        Set<Endpoint> missing = proxies.stream()
-                .filter(served -> needed.test(served.proxy()))
-                .flatMap(served -> served.targets().stream())
-                .filter(target -> !paths.containsKey(target))
-                .collect(Collectors.toSet());
+        Set<Endpoint> missing = targetsOfAll(needed);
+        missing.removeAll(paths.keySet());
         paths.putAll(HostView.ofKernel().paths(missing));
     }
 
@@ -54,39 +80,34 @@ public final class HostObstacles {
         if (host.mayDropReplies()) {
             findPaths(_ -> true);
         }
-        return host.of(services(proxies.stream()), paths, handlesReplies);
+        return host.of(services(_ -> true), paths, handlesReplies);
     }
 
-    /** Returns the proxies in NAT mode, for which this host must act as a router. */
-    private List<Service> routed() {
-        return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
+    /** Whether this host must act as a router for the proxy. */
+    private static boolean isRouted(Proxy proxy) {
+        return proxy.option(ProxyOption.MODE) == Mode.NAT;
     }
 
     private List<Finding> obstacles(Predicate<String> handlesReplies) {
         findPaths(Proxy::translatesSource);
-        return concat(
-                ofFirewall(handlesReplies),
-                checkSources((sources, served) -> sources.of(served.proxy(), served.targets(), handlesReplies)));
+        return concat(ofFirewall(handlesReplies), checkSources(sources -> sources.problems(handlesReplies)));
     }
 
     /** Warns if clients can bypass Weir, if some clients cannot be served, or if a failover would break connections. */
     private List<Finding> risks(Supplier<Optional<Set<IpAddress>>> moving) {
         findPaths(_ -> true);
-        List<Finding> exposed = settings.guards().protectTargets()
-                ? List.of()
-                : host.exposedTargets().of(routed(), paths).stream().toList();
-        return concat(
-                exposed, checkSources((sources, served) -> sources.risks(served.proxy(), served.targets(), moving)));
+        Optional<Finding> exposed = settings.guards().protectTargets()
+                ? Optional.empty()
+                : host.exposedTargets().of(services(HostObstacles::isRouted), paths);
+        return concat(exposed.stream().toList(), checkSources(sources -> sources.risks(moving)));
     }
 
-    private List<Finding> checkSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
+    private List<Finding> checkSources(Function<SourceObstacles, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
-            SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
-            Map<String, Set<Endpoint>> targets = proxies.stream()
-                    .collect(Collectors.toMap(served -> served.proxy().name(), Served::targets, (first, _) -> first));
-            return HostListeners.rejoined(proxies.stream().map(Served::proxy))
-                    .flatMap(proxy ->
-                            check.apply(sources, new Served(proxy, targets.getOrDefault(proxy.name(), Set.of()))))
+            HostAddresses addresses = HostAddresses.read();
+            return HostListeners.rejoined(proxies.stream())
+                    .map(proxy -> new SourceObstacles(proxy, targets(proxy), settings, addresses, paths, routes::to))
+                    .flatMap(check)
                     .distinct()
                     .limit(Obstacles.MAX_FINDINGS)
                     .toList();
@@ -95,59 +116,51 @@ public final class HostObstacles {
 
     /** Finds host settings that would block or endanger this configuration's traffic. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
-        HostObstacles check = fixed(desired);
-        return concat(check.obstacles(handlesReplies(desired)), check.risks(HeldVips::moving));
+        HostObstacles check = new HostObstacles(desired);
+        return concat(check.obstacles(handlesReplies(desired)), check.risks(HeldVips::configuredVips));
     }
 
     /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
     public static List<Finding> ofFirewall(Desired desired) {
-        return fixed(desired).ofFirewall(handlesReplies(desired));
+        return new HostObstacles(desired).ofFirewall(handlesReplies(desired));
     }
 
     private static Predicate<String> handlesReplies(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
-        return name -> listening.contains(name)
-                || desired.settings()
-                        .replyInterfaces()
-                        .map(names -> names.contains(name))
-                        .orElse(true);
+        Optional<List<String>> replies = desired.settings().replyInterfaces();
+        return name ->
+                listening.contains(name) || replies.isEmpty() || replies.get().contains(name);
     }
 
     /**
-     * Returns only the warnings of {@link #beforeStart}. Used by {@code weir setup --from}.
-     *
-     * <p>This method assumes that keepalived moves Weir's NAT source addresses on a failover. The running keepalived
-     * does not move them yet, but it will once it has loaded its new configuration.
+     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. Assumes that keepalived moves
+     * the source NAT addresses, as it will once it has loaded its new configuration.
      */
     public static List<String> exposures(Desired desired) {
-        return Finding.texts(fixed(desired)
-                .risks(() -> HeldVips.moving()
-                        .map(old -> Stream.concat(old.stream(), desired.settings().sourceAddresses().stream())
-                                .collect(Collectors.toSet()))));
+        List<IpAddress> sources = desired.settings().sourceAddresses();
+        Supplier<Optional<Set<IpAddress>>> moving = () -> HeldVips.configuredVips()
+                .map(vips -> Stream.concat(vips.stream(), sources.stream()).collect(Collectors.toSet()));
+        return Finding.texts(new HostObstacles(desired).risks(moving));
     }
 
-    /**
-     * Finds host settings that block traffic. Does not resolve host names.
-     *
-     * @param attached the names of the interfaces to which the data path is attached
-     */
+    /** Finds host settings that block a data path on the {@code attached} interfaces. Does not resolve host names. */
     public static List<Finding> of(Desired desired, Set<String> attached) {
-        HostObstacles check = fixed(desired);
-        Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
+        HostObstacles check = new HostObstacles(desired);
+        Set<Family> families = HostAddresses.read().remoteFamilies(check.targetsOfAll(HostObstacles::isRouted));
         List<Outage> forwardingOff = Forwarding.ofThisHost().outages(attached, families);
         return concat(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
     /** Lists the host settings that block a running node's traffic, except disabled IP forwarding. Never throws. */
     public static List<String> of(Snapshot snapshot) {
-        return describe(() -> running(snapshot).obstacles(attached(snapshot)::contains));
+        return describe(() -> new HostObstacles(snapshot).obstacles(attached(snapshot)::contains));
     }
 
     /** Lists the host settings that block a newly started node's traffic, followed by any warnings. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
         return describe(() -> {
-            HostObstacles check = running(snapshot);
-            return concat(check.obstacles(attached(snapshot)::contains), check.risks(HeldVips::moving));
+            HostObstacles check = new HostObstacles(snapshot);
+            return concat(check.obstacles(attached(snapshot)::contains), check.risks(HeldVips::configuredVips));
         });
     }
 
@@ -169,30 +182,5 @@ public final class HostObstacles {
                 .filter(hook -> hook.attached().isPresent())
                 .map(HookStatus::interfaceName)
                 .collect(Collectors.toSet());
-    }
-
-    private static HostObstacles running(Snapshot snapshot) {
-        List<Served> proxies = snapshot.proxies().stream()
-                .flatMap(status -> HostListeners.resolved(Stream.of(status.proxy()))
-                        .map(proxy -> new Served(proxy, status.endpoints().collect(Collectors.toSet()))))
-                .toList();
-        return new HostObstacles(snapshot.settings().orElse(Settings.DEFAULT), proxies);
-    }
-
-    private static HostObstacles fixed(Desired desired) {
-        return new HostObstacles(
-                desired.settings(),
-                HostListeners.resolved(desired.proxies().stream())
-                        .map(proxy -> new Served(proxy, proxy.fixedEndpoints().collect(Collectors.toSet())))
-                        .toList());
-    }
-
-    private static List<Service> services(Stream<Served> proxies) {
-        return proxies.map(served -> new Service(served.proxy().listen(), served.targets()))
-                .toList();
-    }
-
-    private static Set<Endpoint> targets(List<Service> services) {
-        return services.stream().flatMap(service -> service.targets().stream()).collect(Collectors.toSet());
     }
 }

@@ -11,6 +11,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -27,9 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets. For each new target, this class reports the interface on which its replies
-     * arrive, and the engine attaches the data path there. A short delay is harmless. Until that interface is attached,
-     * the data path translates the replies as they leave this host (TC egress).
+     * How often to look for new targets, whose reply interfaces the engine must attach. A short delay is harmless,
+     * because until then the data path translates the replies as they leave this host (TC egress).
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -69,7 +69,10 @@ public final class HostWatch implements AutoCloseable {
             close();
             throw failed;
         }
-        scheduler.every("network", Duration.ofMillis(BURST_MS), this::awaitNetworkChange);
+        watch("network", Duration.ofMillis(BURST_MS), changes, () -> {
+            engine.report(new Event.NetworkChanged());
+            reportAll();
+        });
         scheduler.every("targets", Duration.ofSeconds(TARGET_POLL_SECONDS), this::pollTargets);
         return this;
     }
@@ -79,29 +82,21 @@ public final class HostWatch implements AutoCloseable {
      * listener on all local addresses ({@code :local}) serves a new address only once the data path knows it.
      */
     public HostWatch onAddressChange(Runnable task) {
-        scheduler.every("addresses", Duration.ofNanos(1), () -> {
-            if (addressChanges.await()) {
-                task.run();
-            }
-        });
-        return this;
+        return watch("addresses", Duration.ofNanos(1), addressChanges, task);
     }
 
     /** Runs {@code task} after a link or a route has changed, at most twice a second. */
     public HostWatch onRouteChange(Runnable task) {
-        scheduler.every("routes", Duration.ofMillis(500), () -> {
-            if (routeChanges.await()) {
+        return watch("routes", Duration.ofMillis(500), routeChanges, task);
+    }
+
+    private HostWatch watch(String name, Duration pause, NetworkChanges events, Runnable task) {
+        scheduler.every(name, pause, () -> {
+            if (events.await()) {
                 task.run();
             }
         });
         return this;
-    }
-
-    private void awaitNetworkChange() {
-        if (changes.await()) {
-            engine.report(new Event.NetworkChanged());
-            reportAll();
-        }
     }
 
     /**
@@ -121,8 +116,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The engine creates a new map of targets only when a target is added or removed. So the test below first
-        // compares the references, which is cheap.
+        // The engine replaces this map only when a target is added or removed, so first compare the references.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
@@ -146,11 +140,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive.
-     *
-     * <p>A target on this host is mapped to "lo". This mapping is needed for flows that this node takes over from a
-     * peer, because their replies arrive on "lo". Loopback targets such as 127.0.0.1 are omitted, because a peer cannot
-     * have a flow to them.
+     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", where the
+     * replies arrive after a takeover from a peer. Targets such as 127.0.0.1 are omitted, as no peer has flows to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
@@ -172,12 +163,9 @@ public final class HostWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        changes.close();
-        addressChanges.close();
-        routeChanges.close();
+        List<NetworkChanges> sockets = List.of(changes, addressChanges, routeChanges);
+        sockets.forEach(NetworkChanges::close);
         scheduler.close();
-        changes.release();
-        addressChanges.release();
-        routeChanges.release();
+        sockets.forEach(NetworkChanges::release);
     }
 }

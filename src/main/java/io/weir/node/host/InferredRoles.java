@@ -18,8 +18,7 @@ import java.util.stream.Stream;
  * Infers the VRRP roles from keepalived's configuration. This host is the master of a VRRP instance if it has one of
  * the instance's addresses. FAULT cannot be distinguished from BACKUP.
  *
- * <p>Weir uses this class when it lacks the permission to read keepalived's notify FIFO. So the class must work without
- * privileges.
+ * <p>This class must work without privileges, because Weir uses it when it may not read keepalived's notify FIFO.
  */
 public final class InferredRoles implements VipWatch.Inference {
 
@@ -30,12 +29,10 @@ public final class InferredRoles implements VipWatch.Inference {
         }
         HostAddresses host = HostAddresses.read();
         Map<String, Told> roles = new TreeMap<>();
-        file(fifo)
-                .ifPresent(file -> file.instances()
-                        .forEach((address, instance) -> roles.merge(
-                                instance,
-                                host.has(address) ? Told.MASTER : Told.BACKUP,
-                                (one, other) -> one == Told.MASTER ? one : other)));
+        file(fifo).map(KeepalivedFile::instances).orElse(Map.of()).forEach((address, instance) -> {
+            boolean isMaster = host.has(address) || roles.get(instance) == Told.MASTER;
+            roles.put(instance, isMaster ? Told.MASTER : Told.BACKUP);
+        });
         return Optional.of(roles);
     }
 

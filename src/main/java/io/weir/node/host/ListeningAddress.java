@@ -12,11 +12,7 @@ import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * An address on which the Weir process itself listens, with the configuration keys that set it.
- *
- * @param section the section of the settings, such as {@code :metrics}
- */
+/** An address on which the Weir process listens, with its section (such as {@code :metrics}) and keys in the file. */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
     public static List<ListeningAddress> of(ControlPlane control) {
@@ -39,19 +35,19 @@ public record ListeningAddress(String section, String addressKey, String portKey
 
     /** Whether this host has the address, or allows binding to any address ({@code ip_nonlocal_bind}). */
     public boolean isOfThisHost() {
-        return binds(0);
+        return canBind(0);
     }
 
     /** Whether this process could bind the address and port now. */
     public boolean isFree() {
-        return binds(port);
+        return canBind(port);
     }
 
     /** Tries to bind. The test socket does not listen and has SO_REUSEADDR, so it never blocks a real server. */
-    private boolean binds(int to) {
+    private boolean canBind(int localPort) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)
-                    .bind(new InetSocketAddress(address.toInetAddress(), to));
+                    .bind(new InetSocketAddress(address.toInetAddress(), localPort));
             return true;
         } catch (IOException | UnsupportedAddressTypeException refused) {
             return false;

@@ -6,7 +6,6 @@ import io.weir.linux.net.RoutingTable.Route;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds a host's next hops: the gateways of all routes, and the on-link targets. Considers every routing table, because
@@ -22,7 +21,7 @@ import java.util.stream.Collectors;
  */
 final class NextHops {
 
-    private final NavigableSet<IpAddress> targets;
+    private final NavigableSet<IpAddress> targets = new TreeSet<>();
     private final Set<NextHop> found = new HashSet<>();
     private final Set<IpAddress> local = new HashSet<>();
     private final Map<Lookup, Best> bestRoutes = new HashMap<>();
@@ -32,23 +31,25 @@ final class NextHops {
     /** The best route to a target so far: the longest prefix, then the lowest metric. */
     private record Best(int prefixLength, int priority, List<Hop> hops) {
 
-        boolean isWorseThan(Route route) {
-            return route.prefixLength() > prefixLength
-                    || route.prefixLength() == prefixLength && Integer.compareUnsigned(route.priority(), priority) < 0;
-        }
-
-        boolean isAsGoodAs(Route route) {
-            return route.prefixLength() == prefixLength && route.priority() == priority;
+        /** Returns the better route. Equal routes are merged, as Linux lists each IPv6 multipath hop separately. */
+        Best merge(Best other) {
+            if (prefixLength != other.prefixLength) {
+                return prefixLength > other.prefixLength ? this : other;
+            }
+            if (priority != other.priority) {
+                return Integer.compareUnsigned(priority, other.priority) < 0 ? this : other;
+            }
+            List<Hop> all = Stream.concat(hops.stream(), other.hops.stream()).toList();
+            return new Best(prefixLength, priority, all);
         }
     }
 
     /** @param interfaces the interface indices by name, for link-local targets */
     NextHops(Set<Endpoint> targets, Map<String, Integer> interfaces) {
-        this.targets = targets.stream()
-                .filter(target -> target.zone().isEmpty())
-                .map(Endpoint::address)
-                .collect(Collectors.toCollection(TreeSet::new));
         for (Endpoint target : targets) {
+            if (target.zone().isEmpty()) {
+                this.targets.add(target.address());
+            }
             target.zone().map(interfaces::get).ifPresent(index -> found.add(new NextHop(index, target.address())));
         }
     }
@@ -68,22 +69,10 @@ final class NextHops {
             if (route.isLocal()) {
                 local.add(target);
             } else {
-                bestRoutes.merge(
-                        new Lookup(route.table(), target),
-                        new Best(route.prefixLength(), route.priority(), route.hops()),
-                        (best, _) -> better(best, route));
+                Best candidate = new Best(route.prefixLength(), route.priority(), route.hops());
+                bestRoutes.merge(new Lookup(route.table(), target), candidate, Best::merge);
             }
         }
-    }
-
-    /** Returns the better route. Equal routes are merged, because Linux lists each IPv6 multipath hop separately. */
-    private static Best better(Best best, Route route) {
-        if (best.isAsGoodAs(route)) {
-            List<Hop> all = new ArrayList<>(best.hops());
-            all.addAll(route.hops());
-            return new Best(best.prefixLength(), best.priority(), all);
-        }
-        return best.isWorseThan(route) ? new Best(route.prefixLength(), route.priority(), route.hops()) : best;
     }
 
     /** Returns all next hops. Call this after all routes have been added. */

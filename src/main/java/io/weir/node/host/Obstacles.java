@@ -6,7 +6,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Listen;
 import io.weir.model.Protocol;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -47,8 +46,7 @@ public final class Obstacles {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** Returns a checker that finds targets that the firewall lets clients reach directly, bypassing the VIP. */
-    public ExposedTargets exposedTargets() {
+    ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
     }
 
@@ -64,22 +62,20 @@ public final class Obstacles {
      * @param handlesReplies whether the data path handles replies on an interface
      */
     public List<Finding> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> handlesReplies) {
-        Set<IpAddress> own = new HashSet<>();
-        addresses.forEach(held -> own.add(held.address()));
+        Set<IpAddress> own = addresses.stream().map(Held::address).collect(Collectors.toSet());
         Set<String> found = new LinkedHashSet<>();
         for (Service service : services) {
             Listen listen = service.listen();
             for (String from : listen.interfaces()) {
-                arpIgnored(listen, from).ifPresent(found::add);
+                listen.address().flatMap(vip -> arpIgnored(vip, from)).ifPresent(found::add);
                 for (Endpoint target : new TreeSet<>(service.targets())) {
                     String via = paths.get(target);
                     if (found.size() >= MAX_FINDINGS) {
                         break;
                     } else if (target.address().isLoopback() || own.contains(target.address())) {
-                        dropped(listen, toLocalTarget(from, listen, target)).ifPresent(found::add);
+                        droppedRequests(listen, from, target).ifPresent(found::add);
                     } else if (via != null && !handlesReplies.test(via)) {
-                        dropped(listen, fromRemoteTarget(via, listen, from, target))
-                                .ifPresent(found::add);
+                        droppedReplies(listen, via, from, target).ifPresent(found::add);
                     }
                 }
             }
@@ -89,29 +85,21 @@ public final class Obstacles {
 
     /** Returns a finding if the firewall drops the connections from peers that arrive on this interface. */
     public Optional<Finding> ofPeers(String from, Family family, int port) {
-        return droppedInput(
-                "connections from peers",
-                "tcp dport " + port,
-                "--add-port=" + port + "/tcp",
-                FirewallPacket.input(family, "tcp", from, Optional.of(port)));
+        FirewallPacket packet = FirewallPacket.input(family, "tcp", from, Optional.of(port));
+        return droppedInput("connections from peers", "tcp dport " + port, "--add-port=" + port + "/tcp", packet);
     }
 
     /** Reports a firewall that drops VRRP advertisements. Without them, two nodes would take the same VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
-        return droppedInput(
-                "VRRP adverts",
-                "meta l4proto 112",
-                "--add-protocol=vrrp",
-                FirewallPacket.input(family, "vrrp", from, Optional.empty()));
+        FirewallPacket packet = FirewallPacket.input(family, "vrrp", from, Optional.empty());
+        return droppedInput("VRRP adverts", "meta l4proto 112", "--add-protocol=vrrp", packet);
     }
 
     /** Warns about a firewall that drops BFD. BGP itself needs no rule, because BIRD connects to the routers. */
     public Optional<Finding> ofBfd(String from, Family family) {
-        return droppedInput(
-                        "the routers' BFD packets",
-                        "udp dport " + BFD_PORT,
-                        "--add-port=" + BFD_PORT + "/udp",
-                        FirewallPacket.input(family, "udp", from, Optional.of(BFD_PORT)))
+        FirewallPacket packet = FirewallPacket.input(family, "udp", from, Optional.of(BFD_PORT));
+        String option = "--add-port=" + BFD_PORT + "/udp";
+        return droppedInput("the routers' BFD packets", "udp dport " + BFD_PORT, option, packet)
                 .map(dropped -> Finding.warning(dropped.text()));
     }
 
@@ -131,128 +119,90 @@ public final class Obstacles {
         return "firewall-cmd --permanent " + zone + options + " && firewall-cmd --reload";
     }
 
-    /**
-     * Traffic that the firewall must accept.
-     *
-     * @param what a description for the message, such as "client traffic to the target 127.0.0.1:8080"
-     * @param rule an nft rule that would accept the traffic
-     * @param ports the target's ports and ranges, separated by commas
-     * @param packet builds a sample packet for a protocol name
-     */
-    private record RequiredTraffic(String what, String rule, String ports, Function<String, FirewallPacket> packet) {}
-
-    private static RequiredTraffic toLocalTarget(String from, Listen listen, Endpoint target) {
+    /** Checks the packets from clients on the interface {@code from} to a target on this host. */
+    private Optional<String> droppedRequests(Listen listen, String from, Endpoint target) {
+        Family family = target.address().family();
         // Packets for ::1 reach the firewall on lo, because the data path redirects them there.
-        boolean isViaLoopback =
-                target.address().family() == Family.V6 && target.address().isLoopback();
-        String via = isViaLoopback ? "lo" : from;
-        return new RequiredTraffic(
-                "client traffic to the target " + target + " on this host",
-                "iifname \"" + via + "\" PROTOCOL dport " + nftPorts(listen, target) + " accept",
-                ports(listen, target),
-                protocol -> FirewallPacket.input(
-                        target.address().family(),
-                        protocol,
-                        via,
-                        Optional.of(target.orPort(listen.port()).port())));
+        String via = family == Family.V6 && target.address().isLoopback() ? "lo" : from;
+        Optional<Integer> port = Optional.of(target.orPort(listen.port()).port());
+        String traffic = "client traffic to the target " + target + " on this host";
+        return dropped(listen, target, traffic, protocol -> FirewallPacket.input(family, protocol, via, port));
     }
 
-    /**
-     * Describes a remote target's replies as the firewall sees them. The requests bypass conntrack, so conntrack does
-     * not know the connection and marks TCP replies as invalid.
-     */
-    private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
-        return new RequiredTraffic(
-                "the replies of the target " + target + ", which the data path does not handle on " + via,
-                "iifname \"" + via + "\" PROTOCOL sport " + nftPorts(listen, target) + " accept",
-                ports(listen, target),
-                protocol -> new FirewallPacket(
-                        "forward",
-                        target.address().family(),
-                        protocol,
-                        via,
-                        Optional.of(to),
-                        Optional.of(target.orPort(listen.port()).port()),
-                        Optional.empty(),
-                        protocol.equals("tcp") ? "invalid" : "new"));
-    }
-
-    /** Formats a target's ports for the suggested nft rule. The firewall check itself uses only the first port. */
-    private static String nftPorts(Listen listen, Endpoint target) {
-        String ports = ports(listen, target);
-        return ports.contains(",") ? "{ " + ports + " }" : ports;
-    }
-
-    private static String ports(Listen listen, Endpoint target) {
-        return target.hasPort() ? target.portText() : listen.portsText();
+    /** Checks a remote target's replies. The requests bypass conntrack, so conntrack marks TCP replies as invalid. */
+    private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
+        Family family = target.address().family();
+        Optional<Integer> port = Optional.of(target.orPort(listen.port()).port());
+        String traffic = "the replies of the target " + target + ", which the data path does not handle on " + via;
+        return dropped(listen, target, traffic, protocol -> {
+            String state = protocol.equals("tcp") ? "invalid" : "new";
+            return new FirewallPacket("forward", family, protocol, via, Optional.of(to), port, Optional.empty(), state);
+        });
     }
 
     /**
      * Returns advice if the firewall drops the traffic. Clients of a listener for both TCP and UDP often use only one
      * of the two, so such a listener counts as blocked only if both protocols are dropped.
+     *
+     * @param sample builds a packet for a protocol name, with the first of the target's ports
      */
-    private Optional<String> dropped(Listen listen, RequiredTraffic traffic) {
+    private Optional<String> dropped(
+            Listen listen, Endpoint target, String traffic, Function<String, FirewallPacket> sample) {
         Optional<String> chain = Optional.empty();
         for (Protocol protocol : listen.protocols()) {
-            FirewallPacket packet = traffic.packet().apply(protocol.name().toLowerCase(Locale.ROOT));
+            FirewallPacket packet = sample.apply(protocol.name().toLowerCase(Locale.ROOT));
             chain = firewall.flatMap(rules -> rules.dropping(packet));
             if (chain.isEmpty()) {
                 return Optional.empty();
             }
         }
-        String protocol = listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp";
+        FirewallPacket packet = sample.apply(listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp");
+        String ports = target.hasPort() ? target.portText() : listen.portsText();
+        String match = packet.protocol()
+                + (packet.sourcePort().isPresent() ? " sport " : " dport ")
+                + (ports.contains(",") ? "{ " + ports + " }" : ports);
         return chain.map(place -> Firewall.isFirewalld(place)
-                ? "firewalld drops " + traffic.what() + ": " + firewalldRemedy(traffic, protocol)
-                : "the firewall (" + place + ") drops " + traffic.what() + ": accept it there, as with nft insert"
-                        + " rule " + place + " " + traffic.rule().replace("PROTOCOL", protocol));
+                ? "firewalld drops " + traffic + ": " + firewalldRemedy(packet, ports)
+                : "the firewall (" + place + ") drops " + traffic + ": accept it there, as with nft insert rule "
+                        + place + " iifname \"" + packet.from() + "\" " + match + " accept");
     }
 
-    private String firewalldRemedy(RequiredTraffic traffic, String protocol) {
-        FirewallPacket packet = traffic.packet().apply(protocol);
+    private String firewalldRemedy(FirewallPacket packet, String ports) {
         if (packet.to().isPresent()) {
-            // The dropped packet is a target's reply that the kernel forwards. Conntrack marks it as invalid, and
-            // firewalld drops invalid packets before any zone rule could accept them. So opening a port cannot help.
-            // Instead, the data path must handle the replies before they reach the firewall.
+            // Conntrack marks a forwarded reply as invalid, and firewalld drops it before any zone rule applies. So
+            // opening a port cannot help; the data path must handle the replies before they reach the firewall.
             return "add " + packet.from() + " to :reply-interfaces";
         }
-        return firewallCmd(
-                packet,
-                Stream.of(traffic.ports().split(", *"))
-                        .map(ports -> "--add-port=" + ports + "/" + protocol)
-                        .collect(Collectors.joining(" ")));
+        String options = Stream.of(ports.split(","))
+                .map(range -> "--add-port=" + range + "/" + packet.protocol())
+                .collect(Collectors.joining(" "));
+        return firewallCmd(packet, options);
     }
 
     /**
      * Returns advice if {@code arp_ignore} stops the kernel from answering ARP for a VIP that is assigned to another
      * interface. This matters only if the VIP is in the clients' own subnet.
      */
-    private Optional<String> arpIgnored(Listen listen, String name) {
-        Optional<IpAddress> vip = listen.address().filter(address -> address.family() == Family.V4);
-        if (vip.isEmpty() || addresses.stream().anyMatch(held -> isOnInterface(held, name, vip.get()))) {
+    private Optional<String> arpIgnored(IpAddress vip, String name) {
+        List<String> holders = interfacesWith(held -> held.address().equals(vip));
+        if (vip.family() != Family.V4
+                || holders.isEmpty()
+                || holders.contains(name)
+                || kernel.stacked().apply(name).stream().anyMatch(holders::contains) // such as keepalived's macvlan
+                || !interfacesWith(held -> held.network().contains(vip)).contains(name)) {
             return Optional.empty();
         }
-        boolean isNeighbour = addresses.stream()
-                .anyMatch(held ->
-                        held.interfaceName().equals(name) && held.network().contains(vip.get()));
-        return Stream.of("all", name)
-                .filter(_ -> isNeighbour)
-                .filter(place -> kernel.sysctls()
-                        .apply("ipv4/conf/" + place + "/arp_ignore")
-                        .matches("[1-8]"))
-                .findFirst()
-                .flatMap(place -> addresses.stream()
-                        .filter(held -> held.address().equals(vip.get()))
-                        .findFirst()
-                        .map(held -> "net.ipv4.conf." + place
-                                + ".arp_ignore keeps this host from answering ARP requests for "
-                                + vip.get() + " on " + name + ", because " + held.interfaceName()
-                                + " has the address: set it to 0, or move the address to " + name));
+        for (String scope : List.of("all", name)) {
+            if (kernel.sysctls().apply("ipv4/conf/" + scope + "/arp_ignore").matches("[1-8]")) {
+                return Optional.of("net.ipv4.conf." + scope + ".arp_ignore keeps this host from answering ARP requests"
+                        + " for " + vip + " on " + name + ", because " + holders.getFirst()
+                        + " has the address: set it to 0, or move the address to " + name);
+            }
+        }
+        return Optional.empty();
     }
 
-    /** Whether the address is on the interface, or on a device on top of it such as keepalived's macvlan. */
-    private boolean isOnInterface(Held held, String name, IpAddress address) {
-        return held.address().equals(address)
-                && (held.interfaceName().equals(name)
-                        || kernel.stacked().apply(name).contains(held.interfaceName()));
+    private List<String> interfacesWith(Predicate<Held> address) {
+        return addresses.stream().filter(address).map(Held::interfaceName).toList();
     }
 }

@@ -14,11 +14,7 @@ public final class OpenResources implements AutoCloseable {
         return resource;
     }
 
-    /**
-     * Closes all resources, even if closing one of them throws an exception.
-     *
-     * @throws RuntimeException the first failure
-     */
+    /** Closes all resources, even if some of them throw. The last exception is propagated. */
     @Override
     public void close() {
         try {

@@ -25,10 +25,7 @@ public final class PinLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /**
-     * @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used. The
-     *     message names the other process.
-     */
+    /** @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used */
     public static PinLock acquire(Path pinPath) {
         requireOwn(pinPath);
         long position = position(pinPath);
@@ -36,21 +33,19 @@ public final class PinLock implements AutoCloseable {
             OwnFiles.closeAll(OwnFiles.RUN);
             Optional<LockFile.Held> lock = FILE.tryLock(position);
             if (lock.isEmpty()) {
-                throw new IllegalStateException("another weir runs on " + pinPath
-                        + FILE.holder(position)
-                                .map(pid -> " (process " + pid + ")")
-                                .orElse("") + ": stop it first");
+                String holder = FILE.holder(position)
+                        .map(pid -> " (process " + pid + ")")
+                        .orElse("");
+                throw new IllegalStateException("another weir runs on " + pinPath + holder + ": stop it first");
             }
             return new PinLock(lock.get());
         } catch (OverlappingFileLockException e) {
             throw new IllegalStateException(
                     "a load balancer of this process runs on " + pinPath + ": close it first", e);
         } catch (AccessDeniedException e) {
-            throw new IllegalStateException(
-                    "cannot write " + e.getMessage()
-                            + ": run it as root, or make this user the owner of the directory (chown -R USER "
-                            + OwnFiles.RUN + ")",
-                    e);
+            String advice =
+                    "run it as root, or make this user the owner of the directory (chown -R USER " + OwnFiles.RUN + ")";
+            throw new IllegalStateException("cannot write " + e.getMessage() + ": " + advice, e);
         } catch (IOException e) {
             throw new IllegalStateException(
                     "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN, e);
@@ -66,11 +61,8 @@ public final class PinLock implements AutoCloseable {
             OwnFiles.close(pinPath);
             OwnFiles.require(pinPath);
         } catch (AccessDeniedException e) {
-            throw new IllegalStateException(
-                    "this user cannot reach the pin path " + pinPath
-                            + ": run it as root, or give this user access (chmod go+x " + pinPath.getParent()
-                            + ")",
-                    e);
+            String advice = "run it as root, or give this user access (chmod go+x " + pinPath.getParent() + ")";
+            throw new IllegalStateException("this user cannot reach the pin path " + pinPath + ": " + advice, e);
         } catch (IOException e) {
             throw new IllegalStateException("cannot use the pin path " + pinPath + ": " + e.getMessage(), e);
         }

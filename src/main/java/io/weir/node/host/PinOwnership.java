@@ -6,23 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Exclusive use of the pinned data path by one node, from its start until it stops. */
-public final class PinOwnership {
+/**
+ * Exclusive use of the pinned data path by one node, from its start until it stops.
+ *
+ * @param isAdopted whether a data path was already pinned when this process started
+ */
+public record PinOwnership(Path path, PinLock lock, boolean isAdopted) {
 
-    private final Path path;
-    private final PinLock lock;
-    private final boolean isNew;
-
-    private PinOwnership(Path path, PinLock lock) {
-        this.path = path;
-        this.lock = lock;
-        this.isNew = isEmpty(path);
-    }
-
-    /**
-     * Whether the pin directory is missing or empty. An existing directory does not prove that a data path is pinned,
-     * because root may create the directory before the service starts.
-     */
+    /** Whether the pin directory is missing or empty. Root may create an empty one before the service starts. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -36,12 +27,7 @@ public final class PinOwnership {
 
     /** Locks the pin directory. Throws IllegalStateException if another node uses it. */
     public static PinOwnership acquire(Path path) {
-        return new PinOwnership(path, PinLock.acquire(path));
-    }
-
-    /** Whether a data path was already pinned when this process started. */
-    public boolean isAdopted() {
-        return !isNew;
+        return new PinOwnership(path, PinLock.acquire(path), !isEmpty(path));
     }
 
     /** Unlocks the pin directory. The data path keeps forwarding, unless {@code detach} is true. */
@@ -57,6 +43,6 @@ public final class PinOwnership {
 
     /** Unlocks the pin directory after a failed start. Removes the data path if this start created it. */
     public void undoStart() {
-        release(isNew);
+        release(!isAdopted);
     }
 }

@@ -26,10 +26,7 @@ public final class ReadyFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /**
-     * How often to poll for the end of the first sync with the peers, since no event signals it. The interval is short
-     * because this host cannot take over a VIP until a poll has seen the sync complete.
-     */
+    /** No event signals the end of the first sync, and this host can take no VIP until a poll has seen it. */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(20);
 
     private static final String READY = "ready";
@@ -69,11 +66,9 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a leftover ready file if no data path is attached. Call this before attaching.
-     *
-     * <p>The script {@code weir-ready} succeeds if the data path is attached and the file says "ready". With a leftover
-     * file, the script would succeed right after attaching, which is too early. Such a file is common, because the
-     * Debian package starts a node without proxies, and that node writes "ready" at once.
+     * Removes a leftover ready file if no data path is attached. Call this before attaching, or {@code weir-ready}
+     * would succeed too early. Such a file is common, because the Debian package starts a node without proxies, and
+     * that node writes "ready" at once.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
@@ -101,35 +96,31 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     public synchronized void update() {
-        Optional<String> why = whyNot();
-        reason = why;
-        String text =
-                why.map(cause -> "not-ready " + cause.replaceAll("\\s+", " ")).orElse(READY);
+        reason = findObstacle();
+        String text = reason.map(cause -> "not-ready " + cause.replaceAll("\\s+", " "))
+                .orElse(READY);
         if (!text.equals(written)) {
             if (file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {
                 written = text;
             }
-            why.ifPresentOrElse(
+            reason.ifPresentOrElse(
                     cause -> LOG.warn("this host is not ready for the VIPs: {}", cause),
                     () -> LOG.info("this host is ready for the VIPs"));
         }
     }
 
-    private Optional<String> whyNot() {
-        Optional<String> stopped = detached(snapshots.get()).or(otherObstacle);
+    private Optional<String> findObstacle() {
+        Snapshot snapshot = snapshots.get();
+        if (snapshot.settings().isEmpty()) {
+            return Optional.of("no configuration is applied yet");
+        }
+        Optional<String> stopped = snapshot.unattached().or(otherObstacle);
         if (stopped.isPresent() || wasInSync) {
             return stopped;
         }
         Optional<String> behind = outOfSync.get();
         wasInSync = behind.isEmpty();
         return behind;
-    }
-
-    private static Optional<String> detached(Snapshot snapshot) {
-        if (snapshot.settings().isEmpty()) {
-            return Optional.of("no configuration is applied yet");
-        }
-        return snapshot.unattached();
     }
 
     /** Stops updating the file, but does not remove it. */

@@ -39,9 +39,9 @@ public final class RoutedAddresses {
         if (addresses.isEmpty()) {
             file.remove();
         } else {
-            file.update(
-                    Stream.concat(Stream.of(VERSION), addresses.stream()).toList(),
-                    "'weir doctor' does not know which source addresses to test");
+            List<String> lines =
+                    Stream.concat(Stream.of(VERSION), addresses.stream()).toList();
+            file.update(lines, "'weir doctor' does not know which source addresses to test");
         }
     }
 }

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -29,10 +29,7 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /**
-     * The last known MAC of each server, including failed servers. A failed server may recover while the Weir process
-     * is stopped, and the data path must then already have its MAC.
-     */
+    /** The last known MAC of each server. Failed servers stay, as they may recover while this process is stopped. */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {
@@ -44,12 +41,11 @@ public final class ServerMacs {
         Map<IpAddress, Set<IpAddress>> servers = new HashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             if (status.proxy().directReturn().filter(way -> !way.isTunnel()).isPresent()) {
-                status.proxy()
-                        .listen()
-                        .addresses()
-                        .forEach(vip -> status.endpoints()
-                                .forEach(target -> servers.computeIfAbsent(vip, _ -> new HashSet<>())
-                                        .add(target.address())));
+                for (IpAddress vip : status.proxy().listen().addresses()) {
+                    status.endpoints()
+                            .forEach(target -> servers.computeIfAbsent(vip, _ -> new HashSet<>())
+                                    .add(target.address()));
+                }
             }
         }
         return servers;
@@ -68,10 +64,7 @@ public final class ServerMacs {
         learn(servers.values().stream().flatMap(Set::stream).collect(Collectors.toSet()));
         Map<IpAddress, List<byte[]>> macs = new HashMap<>();
         servers.forEach((vip, addresses) -> macs.put(
-                vip,
-                addresses.stream()
-                        .flatMap(address -> Optional.ofNullable(known.get(address)).stream())
-                        .toList()));
+                vip, addresses.stream().map(known::get).filter(Objects::nonNull).toList()));
         dataplane.accept(macs);
     }
 

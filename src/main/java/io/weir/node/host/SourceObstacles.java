@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  * @param paths the interface that leads to each target
  */
 record SourceObstacles(
+        Proxy proxy,
+        Set<Endpoint> targets,
         Settings settings,
         HostAddresses host,
         Map<Endpoint, String> paths,
@@ -35,7 +37,7 @@ record SourceObstacles(
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
-    Stream<Finding> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> handlesReplies) {
+    Stream<Finding> problems(Predicate<String> handlesReplies) {
         Stream<String> unattached = targets.stream()
                 .filter(target -> proxy.translatesSource() && paths.containsKey(target))
                 .map(paths::get)
@@ -44,13 +46,8 @@ record SourceObstacles(
                 .distinct()
                 .map(name -> "the targets of " + proxy.name() + " reply to its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
-        return Stream.of(
-                        unattached,
-                        offLink(proxy, targets),
-                        reachedFromVip(proxy, targets),
-                        foreignTunnelSources(proxy),
-                        targetInSourceNetwork(proxy, targets),
-                        uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
+        Stream<String> unusable = uses().flatMap(use -> unusable(use).stream());
+        return Stream.of(unattached, offLink(), reachedFromVip(), foreignTunnelSources(), inSourceNetwork(), unusable)
                 .flatMap(lines -> lines.map(Finding::problem));
     }
 
@@ -58,12 +55,9 @@ record SourceObstacles(
      * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
      * target also has the VIP, so the target drops these packets as spoofed.
      */
-    private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
+    private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()
-                .filter(vip -> proxy.directReturn().isPresent()
-                        && targets.stream()
-                                .flatMap(target -> routes.apply(target).stream())
-                                .anyMatch(route -> route.source().equals(vip)))
+                .filter(vip -> proxy.directReturn().isPresent() && isRouteSource(vip))
                 .map(vip -> "this host reaches the targets of " + proxy.name() + " from the VIP " + vip
                         + ", which the targets also have, so checks and tunnels fail: give this host another address in their network"
                         + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
@@ -73,7 +67,7 @@ record SourceObstacles(
      * Finds tunnel source addresses that this host does not have. Tunnel packets from such an address may be filtered,
      * and ICMP errors for them are lost. Health checks would not notice, because they use the host's own address.
      */
-    private Stream<String> foreignTunnelSources(Proxy proxy) {
+    private Stream<String> foreignTunnelSources() {
         return proxy.sourceAddresses(settings).stream()
                 .filter(source -> proxy.hasTunnel() && !host.has(source))
                 .map(source -> "the tunnels of " + proxy.name() + " come from " + source
@@ -84,43 +78,41 @@ record SourceObstacles(
      * Finds targets that are behind a router, although direct server return is set to rewrite only the MAC address. The
      * destination IP address stays the VIP, so the router would send the packets back to the load balancer.
      */
-    private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
-        return targets.stream()
-                .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))
+    private Stream<String> offLink() {
+        boolean isByMac = proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC));
+        return reportFirstTarget(
+                target -> isByMac
                         && target.zone().isEmpty()
                         && routes.apply(target)
                                 .filter(route -> route.network().isEmpty())
-                                .isPresent())
-                .sorted()
-                .limit(1)
-                .map(target -> "the target " + target + " of " + proxy.name()
-                        + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
+                                .isPresent(),
+                "is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
     /**
      * Reports a target whose address is in {@code :source-networks}. These networks are meant for source NAT addresses,
      * so every load balancer announces them by BGP. Routers would send packets for the target to the load balancers.
      */
-    private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
-        return targets.stream()
-                .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))
-                .sorted()
-                .limit(1)
-                .map(
-                        target -> "the target " + target + " of " + proxy.name()
-                                + " lies in :source-networks, which BGP routes to the load balancers: write an unused prefix there");
+    private Stream<String> inSourceNetwork() {
+        return reportFirstTarget(
+                target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()),
+                "lies in :source-networks, which BGP routes to the load balancers: write an unused prefix there");
     }
 
-    private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
+    private Stream<String> reportFirstTarget(Predicate<Endpoint> isAffected, String problem) {
+        Optional<Endpoint> first = targets.stream().filter(isAffected).min(Endpoint::compareTo);
+        return first.stream().map(target -> "the target " + target + " of " + proxy.name() + " " + problem);
+    }
+
+    private Stream<SourceUse> uses() {
         return SourceUses.of(proxy, settings, new TreeSet<>(targets), host, routes).stream()
                 .filter(use -> use.address().isPresent());
     }
 
-    private Optional<String> unusable(SourceUse use, Proxy proxy, Set<Endpoint> targets) {
+    private Optional<String> unusable(SourceUse use) {
         IpAddress address = use.address().orElseThrow();
         if (!host.has(address) && targets.stream().map(Endpoint::address).anyMatch(address::equals)) {
-            return Optional.of("the source address " + address + " of " + proxy.name()
-                    + " is the address of a target: use one that belongs to this host");
+            return Optional.of(describe(address) + " is the address of a target: use one that belongs to this host");
         }
         int listening = proxy.listen().ports().stream()
                 .mapToInt(ports -> ports.last() - ports.first() + 1)
@@ -130,18 +122,16 @@ record SourceObstacles(
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
         // Report a missing source address only on an active node. A VRRP backup is not expected to have the address.
+        boolean hasVrrp = settings.control().vrrpNotifyFifo().isPresent();
         boolean isActive = settings.bgp().enabled()
-                || proxy.listen()
-                        .address()
-                        .map(host::has)
-                        .orElse(settings.control().vrrpNotifyFifo().isEmpty());
-        return Optional.of(address)
-                .filter(_ -> use.origin() == Origin.LISTED && isActive && !host.has(address))
-                .flatMap(host::linkOf)
-                .map(name -> "the source address " + address + " of " + proxy.name()
-                        + " is not an address of this host, so its targets cannot reply: ip address add " + address
-                        + "/"
-                        + address.family().bits() + " dev " + name
+                || proxy.listen().address().map(host::has).orElse(!hasVrrp);
+        if (use.origin() != Origin.LISTED || !isActive || host.has(address)) {
+            return Optional.empty();
+        }
+        return host.linkOf(address)
+                .map(name -> describe(address)
+                        + " is not an address of this host, so its targets cannot reply: ip address add "
+                        + Cidr.of(address) + " dev " + name
                         + ", or in a pair add it to keepalived's virtual_ipaddress");
     }
 
@@ -150,25 +140,34 @@ record SourceObstacles(
      *
      * @param moving supplies keepalived's virtual IP addresses; empty if keepalived's configuration is unknown
      */
-    Stream<Finding> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
+    Stream<Finding> risks(Supplier<Optional<Set<IpAddress>>> moving) {
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
-        boolean isRouted = settings.bgp().enabled();
-        Stream<String> routed = uses(proxy, targets)
-                .filter(_ -> hasPeer && isRouted)
-                .map(use -> use.address().orElseThrow())
-                .flatMap(address -> SourceNetworks.risk(address, proxy, settings).or(() -> overlap(address)).stream())
-                .distinct();
-        Stream<String> fixed = uses(proxy, targets)
-                .filter(use -> hasPeer
-                        && !isRouted
-                        && !proxy.listen().addresses().contains(use.address().orElseThrow())
-                        && isLeftBehindInFailover(use, targets, moving.get()))
-                .map(
-                        use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
-                                + " does not move with the VIP, so its connections end at a failover: choose a free address in the subnet of the interface that leads to the servers, and pass it to 'weir setup' as --source-address. Or put it in :source-addresses, and also in keepalived.conf unless that file runs weir-vips");
-        return Stream.of(fixed, routed, repliesLeaveHost(proxy, targets), missingHairpin(proxy, targets).stream())
+        Stream<String> inFailover = uses().filter(_ -> hasPeer).flatMap(use -> failoverRisk(use, moving).stream());
+        return Stream.of(inFailover.distinct(), repliesLeaveHost(), missingHairpin().stream())
                 .flatMap(lines -> lines.map(Finding::warning));
+    }
+
+    private Optional<String> failoverRisk(SourceUse use, Supplier<Optional<Set<IpAddress>>> moving) {
+        IpAddress address = use.address().orElseThrow();
+        if (settings.bgp().enabled()) {
+            return SourceNetworks.risk(address, proxy, settings).or(() -> overlap(address));
+        }
+        if (proxy.listen().addresses().contains(address)) {
+            return Optional.empty();
+        }
+        if (use.origin() != Origin.HOST
+                && moving.get().map(vips -> vips.contains(address)).orElseGet(() -> !isRouteSource(address))) {
+            return Optional.empty();
+        }
+        return Optional.of(describe(address) + " does not move with the VIP, so its connections end at a failover:"
+                + " choose a free address in the subnet of the interface that leads to the servers, and pass it to"
+                + " 'weir setup' as --source-address. Or put it in :source-addresses, and also in keepalived.conf"
+                + " unless that file runs weir-vips");
+    }
+
+    private String describe(IpAddress source) {
+        return "the source address " + source + " of " + proxy.name();
     }
 
     /**
@@ -191,7 +190,7 @@ record SourceObstacles(
      * Warns if a target runs on this host, but this host does not have the source NAT address. The target's replies to
      * that address would go out to the router, while the data path expects them on the loopback interface.
      */
-    private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
+    private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);
         return proxy.sourceAddresses(settings).stream()
                 .filter(address -> crossed.contains(address.family())
@@ -203,28 +202,22 @@ record SourceObstacles(
                         + " would leave the host: ip address add " + Cidr.of(address) + " dev lo");
     }
 
-    private boolean isLeftBehindInFailover(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {
-        IpAddress address = use.address().orElseThrow();
-        return use.origin() == Origin.HOST
-                || moving.map(all -> !all.contains(address))
-                        .orElseGet(() -> targets.stream()
-                                .flatMap(target -> routes.apply(target).stream())
-                                .anyMatch(route -> route.source().equals(address)));
+    /** Whether the kernel uses this source address to reach any of the targets. */
+    private boolean isRouteSource(IpAddress address) {
+        return targets.stream()
+                .flatMap(target -> routes.apply(target).stream())
+                .anyMatch(route -> route.source().equals(address));
     }
 
     /** Warns if clients share a subnet with a target, which would reply to them directly and bypass the NAT. */
-    private Optional<String> missingHairpin(Proxy proxy, Set<Endpoint> targets) {
+    private Optional<String> missingHairpin() {
         return targets.stream()
                 .filter(target -> !proxy.translatesSource()
                         && proxy.directReturn().isEmpty()
                         && proxy.listen().interfaces().contains(paths.getOrDefault(target, "")))
+                .filter(target -> target.zone().isEmpty())
                 .sorted()
-                .flatMap(
-                        target -> routes
-                                .apply(target)
-                                .flatMap(RoutesToTargets.Route::network)
-                                .filter(_ -> target.zone().isEmpty())
-                                .stream())
+                .flatMap(target -> routes.apply(target).flatMap(RoutesToTargets.Route::network).stream())
                 .findFirst()
                 .map(network -> "clients in " + network + " are not served by " + proxy.name()
                         + ", because its targets in that network reply to them directly: write :hairpin true");

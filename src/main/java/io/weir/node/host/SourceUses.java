@@ -12,6 +12,7 @@ import io.weir.model.Rules;
 import io.weir.model.Settings;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,23 +39,19 @@ public final class SourceUses {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
+        Settings settings = snapshot.settings().orElseThrow();
+        List<SourceUse> uses = new ArrayList<>();
         try (RoutesToTargets routes = new RoutesToTargets()) {
-            return translating.stream()
-                    .flatMap(status -> of(
-                            status.proxy(),
-                            snapshot.settings().orElseThrow(),
-                            status.endpoints().toList(),
-                            host,
-                            routes::toLocalOrRemote)
-                            .stream())
-                    .toList();
+            for (ProxyStatus status : translating) {
+                uses.addAll(of(status.proxy(), settings, status.endpoints().toList(), host, routes::toLocalOrRemote));
+            }
         }
+        return List.copyOf(uses);
     }
 
     /**
-     * Returns the addresses that this host can use right now for source NAT toward the target. Only VIPs and configured
-     * source addresses count, not the host's own address. An address must also be assigned to one of this host's
-     * Ethernet interfaces. A VRRP backup has none of these addresses, so its result is empty.
+     * Returns the VIPs and configured source addresses that this host can use now for source NAT toward the target.
+     * They must be assigned to an Ethernet interface, so the result on a VRRP backup is empty.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -87,16 +84,12 @@ public final class SourceUses {
                         .forEach(use -> counts.merge(use, 1, Integer::sum));
             }
         }
-        return counts.entrySet().stream()
-                .map(count -> new SourceUse(
-                        proxy.name(), count.getKey().address(), count.getKey().origin(), count.getValue()))
-                .toList();
+        List<SourceUse> uses = new ArrayList<>();
+        counts.forEach((use, count) -> uses.add(new SourceUse(proxy.name(), use.address(), use.origin(), count)));
+        return uses;
     }
 
-    /**
-     * Returns the address families of the targets that get translated connections. For example, the result contains
-     * IPv4 if the proxy sends IPv6 clients to IPv4 targets.
-     */
+    /** Returns the families of the targets that serve the other family: IPv4 if IPv6 clients go to IPv4 targets. */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
@@ -128,27 +121,22 @@ public final class SourceUses {
         if (!listed.isEmpty()) {
             return listed.stream().map(source -> new SourceUse(proxy.name(), Optional.of(source), Origin.LISTED, 1));
         }
-        Optional<IpAddress> vip = proxy.listen().addresses().stream()
-                .filter(route.get()::isInNetwork)
-                .findFirst();
+        List<IpAddress> vips = proxy.listen().addresses();
+        Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
         // The source is the VIP if the VIP is in the target's subnet, and this host's own address otherwise. A listener
-        // without an address accepts any local address as its VIP. For such a listener, either source is possible, so
-        // report both.
-        Stream<SourceUse> ofOwnFamily =
-                proxy.listen().address().isEmpty() && route.get().network().isPresent()
-                        ? Stream.of(asVip, asHost)
-                        : Stream.of(vip.isPresent() ? asVip : asHost);
-        // Choose the source address for IPv4/IPv6 translation. Take the first VIP in the target's address family. If
-        // that VIP is in the target's subnet, it is the source. Otherwise the source is this host's own address.
-        boolean isFirstVip = proxy.listen().addresses().stream()
+        // without an address accepts any local address as its VIP, so either source is possible.
+        Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
+                ? Stream.of(asVip, asHost)
+                : Stream.of(vip.isPresent() ? asVip : asHost);
+        // IPv4/IPv6 translation follows the same rule, but considers only the first VIP of the target's family.
+        boolean isFirstVip = vips.stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)
                 .anyMatch(route.get()::isInNetwork);
-        return Stream.concat(
-                        ofOwnFamily.filter(_ -> getsOwnFamily),
-                        Stream.of(isFirstVip ? asVip : asHost).filter(_ -> isCrossed))
+        Stream<SourceUse> ofOtherFamily = Stream.of(isFirstVip ? asVip : asHost).filter(_ -> isCrossed);
+        return Stream.concat(ofOwnFamily.filter(_ -> getsOwnFamily), ofOtherFamily)
                 .distinct();
     }
 }

@@ -2,7 +2,6 @@ package io.weir.node.host;
 
 import io.weir.model.Settings;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /** The directory for files that survive a reboot: systemd's state directory, or /var/lib/weir. */
 public final class StateDirectory {
@@ -14,12 +13,8 @@ public final class StateDirectory {
      * their files apart, a hash of the pin path is appended to the file name, unless the pin path is the default.
      */
     public static Path file(String name, Path pinPath) {
-        Path directory = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
-                .map(Path::of)
-                .orElse(Path.of("/var/lib/weir"));
-        return directory.resolve(
-                pinPath.equals(Settings.DEFAULT.pinPath())
-                        ? name
-                        : "%s-%08x".formatted(name, PinLock.position(pinPath)));
+        Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
+        boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());
+        return directory.resolve(isDefault ? name : "%s-%08x".formatted(name, PinLock.position(pinPath)));
     }
 }

@@ -38,11 +38,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private volatile String sentStatus = "";
     private boolean failing;
 
-    /**
-     * @param blockingSender sends a message, and may block
-     * @param nonBlockingSender sends a message, and throws instead of blocking
-     * @param isResponsive whether the node still handles events
-     */
+    /** {@code nonBlockingSender} throws instead of blocking. A responsive node is one that still handles events. */
     SystemdNotifier(
             Consumer<String> blockingSender,
             Consumer<String> nonBlockingSender,
@@ -68,14 +64,15 @@ public final class SystemdNotifier implements AutoCloseable {
     private void run() throws InterruptedException {
         for (int tick = 1; ; tick++) {
             Thread.sleep(INTERVAL);
-            if (isResponsive.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
+            if (isResponsive.getAsBoolean()
+                    && (tick % WATCHDOG_INTERVALS == 0 || !statusText().equals(sentStatus))) {
                 send("WATCHDOG=1");
             }
         }
     }
 
     /** Returns the status text. On failure, returns the last text sent, so that the watchdog messages continue. */
-    private String now() {
+    private String statusText() {
         try {
             return status.get();
         } catch (RuntimeException unknown) {
@@ -93,10 +90,10 @@ public final class SystemdNotifier implements AutoCloseable {
             return;
         }
         try {
-            String now = now();
-            if (!now.equals(sentStatus)) {
-                nonBlockingSender.accept("STATUS=" + now);
-                sentStatus = now;
+            String text = statusText();
+            if (!text.equals(sentStatus)) {
+                nonBlockingSender.accept("STATUS=" + text);
+                sentStatus = text;
             }
         } catch (KernelException failed) {
             LOG.debug("cannot send the status now; it is sent later", failed);
@@ -109,9 +106,9 @@ public final class SystemdNotifier implements AutoCloseable {
     private void send(String message) {
         sending.lock();
         try {
-            String now = now();
-            blockingSender.accept(now.equals(sentStatus) ? message : message + "\nSTATUS=" + now);
-            sentStatus = now;
+            String text = statusText();
+            blockingSender.accept(text.equals(sentStatus) ? message : message + "\nSTATUS=" + text);
+            sentStatus = text;
             failing = false;
         } catch (KernelException failed) {
             if (!failing) {
@@ -142,8 +139,8 @@ public final class SystemdNotifier implements AutoCloseable {
                 + Plural.of(targets.size(), "target")
                 + (zeroWeight == 0 ? "" : ", " + zeroWeight + " of them without new connections");
         return snapshot.unattached()
-                .flatMap(why -> why.lines().findFirst()) // omit the verifier's log
-                .map(why -> summary + "; " + why)
+                .flatMap(reason -> reason.lines().findFirst()) // omit the verifier's log
+                .map(reason -> summary + "; " + reason)
                 .orElse(summary);
     }
 }

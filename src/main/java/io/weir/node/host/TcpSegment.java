@@ -39,8 +39,7 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
                 .putInt(sequence)
                 .putInt(0);
         packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
-        // Start the checksum with the pseudo-header's protocol and length (RFC 9293, section 3.1). The loop adds the
-        // addresses and the TCP header.
+        // The checksum covers a pseudo-header of protocol, length and addresses (RFC 9293, section 3.1).
         int sum = TCP + TCP_BYTES;
         for (int at = addresses; at < packet.capacity(); at += 2) {
             sum += packet.getChar(at);

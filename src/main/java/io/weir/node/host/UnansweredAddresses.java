@@ -5,6 +5,7 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -23,11 +24,10 @@ public final class UnansweredAddresses {
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();
-        addresses.stream()
-                .filter(address -> !host.has(address))
-                .forEach(address -> host.linkOf(address)
-                        .ifPresent(
-                                name -> NetworkInterfaces.index(name).ifPresent(index -> links.put(address, index))));
+        for (IpAddress address : addresses) {
+            Optional<String> link = host.has(address) ? Optional.empty() : host.linkOf(address);
+            link.ifPresent(name -> NetworkInterfaces.index(name).ifPresent(index -> links.put(address, index)));
+        }
         Set<IpAddress> unanswered = new TreeSet<>();
         if (links.isEmpty()) {
             return unanswered;

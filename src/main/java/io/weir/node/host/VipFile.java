@@ -4,6 +4,7 @@ package io.weir.node.host;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
+import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import java.nio.file.Path;
@@ -48,22 +49,11 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /**
-     * Builds the file's lines. Each line has an address, and the interface whose subnet contains that address.
-     *
-     * <p>The lines must be the same on master and backup. But only the master has the VIPs, which appear as /32 or /128
-     * subnets on its interfaces. So this method ignores all subnets of those sizes.
-     */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
-        host.networks()
-                .removeIf(network ->
-                        network.prefixLength() == network.address().family().bits());
+        // The lines must be the same on master and backup, so ignore the /32 and /128 subnets of the master's VIPs.
+        host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes)
-                .flatMap(address ->
-                        host
-                                .linkOf(address)
-                                .map(link -> address + "/" + address.family().bits() + " " + link)
-                                .stream())
+                .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();
     }
 

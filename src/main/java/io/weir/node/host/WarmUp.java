@@ -35,8 +35,7 @@ public final class WarmUp {
         } catch (IllegalAccessException impossible) {
             throw new AssertionError(impossible);
         } catch (LinkageError failed) {
-            // A class failed to load, for example because libbpf is missing. Ignore that here: the main thread will
-            // fail on the same class, and report the error.
+            // For example, libbpf is missing. The main thread will fail on the same class, and report the error.
         }
     }
 }

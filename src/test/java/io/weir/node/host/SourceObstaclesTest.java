@@ -67,9 +67,11 @@ class SourceObstaclesTest {
             return Optional.of(new Route(OWN, Optional.of(NETWORK).filter(network -> network.contains(to.address()))));
         }
 
-        SourceObstacles check() {
+        SourceObstacles check(Proxy proxy) {
             // The fake route lookup returns no route for a target that is on this host.
             return new SourceObstacles(
+                    proxy,
+                    Set.of(target),
                     desired.settings(),
                     host,
                     Map.of(target, "eth0"),
@@ -81,12 +83,12 @@ class SourceObstaclesTest {
         }
 
         Stream<String> obstacles(boolean catchesReplies) {
-            return check().of(proxy(), Set.of(target), _ -> catchesReplies).map(Finding::text);
+            return check(proxy()).problems(_ -> catchesReplies).map(Finding::text);
         }
 
         Stream<String> risks(IpAddress... moving) {
             return HostListeners.rejoined(HostListeners.resolved(Stream.of(proxy())))
-                    .flatMap(part -> check().risks(part, Set.of(target), () -> Optional.of(Set.of(moving))))
+                    .flatMap(part -> check(part).risks(() -> Optional.of(Set.of(moving))))
                     .map(Finding::text);
         }
     }
