@@ -34,10 +34,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /**
-     * The values that are attached to this list. The key of a value is the default value of its kind. For example, the
-     * options of a health check are stored under the key {@code CheckOptions.NONE}.
-     */
+    /** Each note's key is the default value of its kind, such as {@code CheckOptions.NONE}. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -49,17 +46,16 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
      * Returns the list with the extra value {@code note} attached. For example, {@code of(codes, options,
      * CheckOptions.NONE)} attaches {@code options}, and {@code note(list, CheckOptions.NONE)} reads them back.
      *
-     * @param none the default value for this kind of note. It also serves as the note's key. An earlier note with this
-     *     key is replaced, and all other notes are kept
+     * @param defaultValue the default for this kind of note, and its key. Notes with other keys are kept
      */
-    public static <T, N> List<T> of(List<T> elements, N note, N none) {
-        if (!(elements instanceof AnnotatedList) && note.equals(none)) {
+    public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
+        if (!(elements instanceof AnnotatedList) && note.equals(defaultValue)) {
             return List.copyOf(elements);
         }
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
         Map<Object, Object> notes = new HashMap<>(elements instanceof AnnotatedList<T> other ? other.notes : Map.of());
-        notes.put(none, note);
-        notes.remove(none, none);
+        notes.put(defaultValue, note);
+        notes.remove(defaultValue, defaultValue);
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
@@ -75,15 +71,12 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    /**
-     * Returns a value that is attached to the list.
-     *
-     * @param none the default for the wanted kind of value. It is used as the lookup key, and is returned if the list
-     *     has no such value
-     */
+    /** Returns the note whose key is {@code defaultValue}, or that default if the list has no such note. */
     @SuppressWarnings("unchecked") // of() gives each value the same type as its key
-    public static <N> N note(List<?> list, N none) {
-        return list instanceof AnnotatedList<?> annotated ? (N) annotated.notes.getOrDefault(none, none) : none;
+    public static <N> N note(List<?> list, N defaultValue) {
+        return list instanceof AnnotatedList<?> annotated
+                ? (N) annotated.notes.getOrDefault(defaultValue, defaultValue)
+                : defaultValue;
     }
 
     @Override

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.model;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * A node's BGP sessions, and the routes that the node announces. There are routes to its VIPs ({@code vips}) and routes
@@ -19,10 +19,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
     }
 
-    /**
-     * Returns the routes to the source NAT addresses. Adding a record component for these routes would break the public
-     * API. So they are stored as extra data inside the list {@code vips}; see {@link AnnotatedList}.
-     */
+    /** Returns the routes to the source NAT addresses. They are a hidden field; see {@link AnnotatedList}. */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }
@@ -108,43 +105,34 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
 
     /** Returns the problems that keep routers from sending VIP traffic to this node. */
     public List<Outage> outages() {
-        Stream<Outage> down = sessions.stream()
-                .filter(session -> !session.established())
-                .map(
-                        session -> new Outage(
-                                Outage.Kind.BGP_DOWN,
-                                session.name(),
-                                "the BGP session " + session.name() + " with " + session.neighbor() + " is "
-                                        + session.state()
-                                        + (session.error().isEmpty() ? "" : " (" + session.error() + ")")
-                                        + ": see that the router has this host as its neighbour, and that TCP port 179 is open"));
-        return Stream.concat(
-                        trouble
-                                .or(this::unexported)
-                                .or(this::unexportedSource)
-                                .map(text -> new Outage(Outage.Kind.BGP_DOWN, "", text))
-                                .stream(),
-                        down)
-                .toList();
+        List<Outage> outages = new ArrayList<>();
+        trouble.or(this::unexported).ifPresent(text -> outages.add(new Outage(Outage.Kind.BGP_DOWN, "", text)));
+        for (Session session : sessions) {
+            if (!session.established()) {
+                String text =
+                        "the BGP session " + session.name() + " with " + session.neighbor() + " is " + session.state()
+                                + (session.error().isEmpty() ? "" : " (" + session.error() + ")")
+                                + ": see that the router has this host as its neighbour, and that TCP port 179 is open";
+                outages.add(new Outage(Outage.Kind.BGP_DOWN, session.name(), text));
+            }
+        }
+        return List.copyOf(outages);
     }
 
-    private Optional<String> unexportedSource() {
+    /** Describes the first route that no router receives, although all sessions are established. */
+    private Optional<String> unexported() {
+        if (!sessions.stream().allMatch(Session::established)) {
+            return Optional.empty();
+        }
+        for (Vip vip : vips) {
+            if (vip.isAnnounced() && !isExported(vip)) {
+                return Optional.of("BIRD does not announce the VIP " + vip.address() + ": its file needs the"
+                        + " :route-table and a session of that family, as 'weir setup --bgp' writes it");
+            }
+        }
         return sources().stream()
-                .filter(source -> source.isAnnounced()
-                        && !isExported(source)
-                        && sessions.stream().allMatch(Session::established))
+                .filter(source -> source.isAnnounced() && !isExported(source))
                 .findFirst()
                 .map(Source::notExported);
-    }
-
-    private Optional<String> unexported() {
-        return vips.stream()
-                .filter(vip -> vip.isAnnounced()
-                        && !isExported(vip)
-                        && sessions.stream().allMatch(Session::established))
-                .findFirst()
-                .map(
-                        vip -> "BIRD does not announce the VIP " + vip.address()
-                                + ": its file needs the :route-table and a session of that family, as 'weir setup --bgp' writes it");
     }
 }

@@ -21,18 +21,13 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports two kinds of invalid link-local targets:
-     *
-     * <ul>
-     * <li>Two targets have the same address and port, but different interfaces.
-     * <li>Weir would miss a target's replies. If {@code :reply-interfaces} is set, the target's interface must be in
-     * that list, or be the interface of a listener.
-     * </ul>
+     * Reports link-local targets that differ only in their interface, and those whose replies Weir would miss. If
+     * {@code :reply-interfaces} is set, a target's interface must be in that list, or be the interface of a listener.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
-        Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
+        Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
         if (settings.replyInterfaces().isPresent()) {
-            proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));
+            proxies.forEach(proxy -> attached.addAll(proxy.listen().interfaces()));
         }
         Map<Endpoint, Endpoint> first = new HashMap<>();
         for (int i = 0; i < proxies.size(); i++) {
@@ -44,11 +39,11 @@ public final class BoundTargets {
                     .filter(target -> target.zone().isPresent());
             for (Endpoint target : bound.distinct().toList()) {
                 Endpoint withoutZone = new Endpoint(target.address(), Optional.empty(), target.port());
-                if (!first.computeIfAbsent(withoutZone, absent -> target).equals(target)) {
+                if (!first.computeIfAbsent(withoutZone, _ -> target).equals(target)) {
                     found.accept(new Contradiction.LinkLocal(i, target, Why.ALIKE));
                 }
                 if (settings.replyInterfaces().isPresent()
-                        && target.zone().filter(caught::contains).isEmpty()) {
+                        && target.zone().filter(attached::contains).isEmpty()) {
                     found.accept(new Contradiction.LinkLocal(i, target, Why.REPLIES_MISSED));
                 }
             }

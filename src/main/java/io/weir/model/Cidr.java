@@ -60,11 +60,13 @@ public record Cidr(IpAddress address, int prefixLength) {
 
     private static IpAddress mask(IpAddress address, int length) {
         if (address.family() == IpAddress.Family.V4) {
-            long mask = length == 0 ? 0 : 0xffffffffL << (32 - length) & 0xffffffffL;
-            return new IpAddress(IpAddress.Family.V4, 0, address.low() & mask);
+            return new IpAddress(IpAddress.Family.V4, 0, address.low() & leadingOnes(32 + length));
         }
-        long high = length == 0 ? 0 : length >= 64 ? -1L : -1L << (64 - length);
-        long low = length <= 64 ? 0 : length == 128 ? -1L : -1L << (128 - length);
-        return new IpAddress(IpAddress.Family.V6, address.high() & high, address.low() & low);
+        return new IpAddress(
+                IpAddress.Family.V6, address.high() & leadingOnes(length), address.low() & leadingOnes(length - 64));
+    }
+
+    private static long leadingOnes(int count) {
+        return count <= 0 ? 0 : -1L << (64 - Math.min(count, 64));
     }
 }

@@ -144,11 +144,7 @@ public record Cluster(
         }
     }
 
-    /**
-     * Whether the bind address is configured or detected. This value is not a component of the record, because adding a
-     * component would break the public API. Instead, {@link AnnotatedList} attaches the value to the unrelated list
-     * {@code seeds}.
-     */
+    /** Whether the bind address is configured or detected. This is a hidden field; see {@link AnnotatedList}. */
     private enum Binding {
         AS_WRITTEN,
         AUTO
@@ -159,16 +155,11 @@ public record Cluster(
         return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
     }
 
-    /**
-     * Returns a copy with the given bind address. If {@code address} is empty, the node detects its bind address from
-     * the seeds.
-     */
+    /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
     public Cluster withBindAddress(Optional<IpAddress> address) {
         Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
-        return copy(
-                address.orElse(DEFAULT.bindAddress),
-                AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN),
-                requireForwardSecrecy);
+        List<Seed> annotated = AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN);
+        return copy(address.orElse(DEFAULT.bindAddress), annotated, requireForwardSecrecy);
     }
 
     Cluster withSeeds(List<Seed> others) {

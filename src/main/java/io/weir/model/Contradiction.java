@@ -56,9 +56,8 @@ public sealed interface Contradiction {
                 case NEEDS_TC -> target + " is on another interface than its clients";
                 case REPLIES_MISSED -> target + " answers on " + zone + ", which :reply-interfaces leaves out: add it";
                 case ALIKE ->
-                    target
-                            + " differs from another target only by its interface, so their replies cannot be distinguished; use"
-                            + " another address or port";
+                    target + " differs from another target only by its interface, so their replies cannot be"
+                            + " distinguished; use another address or port";
             };
         }
     }

@@ -26,8 +26,9 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         if (proxy.directReturn().isEmpty()) {
             return List.of();
         }
+        Listen listen = proxy.listen();
         List<String> found = new ArrayList<>();
-        if (proxy.listen().address().isEmpty()) {
+        if (listen.address().isEmpty()) {
             found.add("in :mode :dsr the targets must have the VIP themselves: write the listener's :address");
         }
         if (!proxy.sniRoutes().isEmpty()) {
@@ -46,24 +47,21 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
             found.add(
                     "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");
         }
-        proxy.listen().addresses().stream()
-                .filter(vip -> proxy.hasTunnel()
-                        && proxy.option(ProxyOption.SOURCE_ADDRESSES)
-                                .orElse(List.of())
-                                .contains(vip))
-                .forEach(vip -> found.add("a target drops a tunnel's packets from " + vip
-                        + ", which is its own address too: take it out of :source-addresses"));
+        List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
+        for (IpAddress vip : listen.addresses()) {
+            if (proxy.hasTunnel() && sources.contains(vip)) {
+                found.add("a target drops a tunnel's packets from " + vip
+                        + ", which is its own address too: take it out of :source-addresses");
+            }
+        }
         proxy.targets()
                 .map(Target::destination)
-                .filter(target -> target.port() != 0
-                        && !proxy.listen().ports().equals(List.of(new PortRange(target.port(), target.port()))))
+                .filter(target -> target.port() != 0 && !listen.ports().equals(List.of(PortRange.of(target.port()))))
                 .findFirst()
                 .ifPresent(target -> found.add("in :mode :dsr the port is not translated, but the target "
                         + target.text() + " has another one than the listener: "
-                        + (proxy.listen().hasPorts()
-                                ? "leave its :port out"
-                                : "write :port " + proxy.listen().portsText())));
-        if (proxy.listen().hasPorts() && TargetSource.isUsedBy(proxy)) {
+                        + (listen.hasPorts() ? "leave its :port out" : "write :port " + listen.portsText())));
+        if (listen.hasPorts() && TargetSource.isUsedBy(proxy)) {
             found.add(
                     "in :mode :dsr the port is not translated, but discovered targets have one port each: listen on one port");
         }

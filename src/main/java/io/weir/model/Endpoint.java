@@ -50,12 +50,8 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     private static Endpoint parse(String address, int port) {
         int percent = address.indexOf('%');
-        return percent < 0
-                ? new Endpoint(IpAddress.parse(address), Optional.empty(), port)
-                : new Endpoint(
-                        IpAddress.parse(address.substring(0, percent)),
-                        Optional.of(address.substring(percent + 1)),
-                        port);
+        Optional<String> zone = percent < 0 ? Optional.empty() : Optional.of(address.substring(percent + 1));
+        return new Endpoint(IpAddress.parse(percent < 0 ? address : address.substring(0, percent)), zone, port);
     }
 
     /** Parses the format of {@link #toString}: {@code 10.0.0.1:80} or {@code [2001:db8::1]:80}. */
@@ -125,10 +121,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         return zone.isEmpty() ? address.toString() : address + "%" + zone.get();
     }
 
-    /**
-     * The canonical text that identifies a target: {@code 10.0.0.1:80}, {@code [fe80::1%eth0]:80}, {@code
-     * 10.0.0.1:any}.
-     */
+    /** A target's canonical text: {@code 10.0.0.1:80}, {@code [fe80::1%eth0]:80}, {@code 10.0.0.1:any}. */
     @Override
     public String toString() {
         if (zone.isEmpty() && hasPort()) {

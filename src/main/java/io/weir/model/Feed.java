@@ -11,11 +11,7 @@ public final class Feed<E> {
 
     private final List<Listener<E>> listeners = new CopyOnWriteArrayList<>();
 
-    /**
-     * Subscribes to all events.
-     *
-     * @param capacity the size of the subscriber's queue, at least 1
-     */
+    /** Subscribes to all events, with a queue of {@code capacity} events (at least 1). */
     public Subscription<E> subscribe(int capacity) {
         Subscription<E> subscription = new Subscription<>(capacity, this::remove);
         listeners.add(new Listener<>(subscription, subscription::offer));

@@ -22,10 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /**
-     * The extra heap bytes for a target that defines its own health check settings. A reload converts these settings to
-     * text, including all default values, and that text takes up heap.
-     */
+    /** The extra bytes for a target's own health check, which a reload converts to text with all default values. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -76,34 +73,27 @@ public final class HeapNeed {
     }
 
     public static long of(Desired desired) {
-        return NODE
-                + desired.proxies().stream()
-                        .mapToLong(proxy -> of(proxy, desired.settings()))
-                        .sum();
+        long bytes = NODE;
+        for (Proxy proxy : desired.proxies()) {
+            bytes += of(proxy, desired.settings());
+        }
+        return bytes;
     }
 
     public static long of(Proxy proxy, Settings settings) {
         Set<Destination> destinations = new HashSet<>();
         long bytes = proxy.listen().listeners() * LISTENER;
         for (Group group : proxy.groups().toList()) {
-            bytes += written(group);
-            for (Target target : group.targets()) {
-                destinations.add(target.destination());
-            }
+            bytes += configBytes(group);
+            group.targets().forEach(target -> destinations.add(target.destination()));
         }
-        return bytes
-                + destinations.size() * proxyTarget(proxy.isChecked(settings))
-                + prefixes(proxy.option(ProxyOption.ALLOW))
-                + prefixes(proxy.option(ProxyOption.DENY));
-    }
-
-    private static long prefixes(Optional<Prefixes> list) {
-        return list.isPresent() ? PREFIX * list.get().all().size() : 0;
+        int prefixes = Prefixes.size(proxy.option(ProxyOption.ALLOW)) + Prefixes.size(proxy.option(ProxyOption.DENY));
+        return bytes + destinations.size() * proxyTarget(proxy.isChecked(settings)) + prefixes * PREFIX;
     }
 
     /** Returns an upper bound for the heap bytes that one target group adds. */
     public static long of(Group group, Settings settings) {
-        return written(group) + group.targets().size() * proxyTarget(true); // the worst case: with health checks
+        return configBytes(group) + group.targets().size() * proxyTarget(true); // the worst case: with health checks
     }
 
     /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
@@ -119,16 +109,16 @@ public final class HeapNeed {
         return isChecked ? CHECKED_PROXY_TARGET : PROXY_TARGET;
     }
 
-    private static long written(Group group) {
+    private static long configBytes(Group group) {
         long bytes = GROUP;
         for (Target target : group.targets()) {
-            bytes += TARGET + target.healthCheck().map(HeapNeed::written).orElse(0L);
+            bytes += TARGET + target.healthCheck().map(HeapNeed::configBytes).orElse(0L);
         }
         return bytes;
     }
 
     /** Estimates the heap bytes for serializing a check: a base cost, 10 per path character and 40 per HTTP status. */
-    private static long written(HealthCheck check) {
+    private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());
     }

@@ -122,10 +122,8 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /**
-     * Formats an IPv4 address and a port. A negative port is omitted.
-     *
-     * <p>The text is built backwards in an array. That is several times faster than string concatenation in code that
-     * the JVM's optimizing compiler (C2) has not yet compiled.
+     * Formats an IPv4 address, and the port unless it is negative. Building the text backwards in an array is several
+     * times faster than string concatenation, until the JVM's optimizing compiler (C2) has compiled the code.
      */
     private String dottedQuad(int port) {
         byte[] text = new byte["255.255.255.255:2147483647 ".length()];
@@ -136,10 +134,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return new String(text, start + 1, text.length - start - 1, StandardCharsets.ISO_8859_1);
     }
 
-    /**
-     * Writes the separator and then the decimal number into {@code text}. The last digit goes at index {@code end - 1}.
-     * Returns the index of the separator.
-     */
+    /** Writes the separator and the decimal number just before index {@code end}. Returns the separator's index. */
     private static int prepend(byte[] text, int end, char separator, int number) {
         int start = end;
         int rest = number;
@@ -186,20 +181,10 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     /** Formats IPv4 as a dotted quad, and IPv6 as specified in RFC 5952. */
     @Override
     public String toString() {
-        if (family == Family.V4) {
-            return dottedQuad(-1);
-        }
-        int[] groups = new int[8];
-        for (int i = 0; i < 8; i++) {
-            groups[i] = (int) ((i < 4 ? high : low) >>> (48 - 16 * (i % 4))) & 0xffff;
-        }
-        return ipv6Notation(groups);
+        return family == Family.V4 ? dottedQuad(-1) : ipv6Notation();
     }
 
-    /**
-     * Parses four decimal numbers separated by dots. This is stricter than {@link InetAddress#ofLiteral}, which also
-     * accepts leading zeros and fewer than four parts.
-     */
+    /** Unlike {@link InetAddress#ofLiteral}, this refuses leading zeros and fewer than four parts. */
     private static IpAddress parseDottedQuad(String text) {
         long bits = 0;
         int octets = 0;
@@ -230,19 +215,18 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     }
 
     /** Formats IPv6 as in RFC 5952: lower case, no leading zeros, "::" for the longest run of 2+ zero groups. */
-    private static String ipv6Notation(int[] groups) {
+    private String ipv6Notation() {
+        int[] groups = new int[8];
         int start = -1;
         int length = 1;
+        int run = 0;
         for (int i = 0; i < groups.length; i++) {
-            int run = 0;
-            while (i + run < groups.length && groups[i + run] == 0) {
-                run++;
-            }
+            groups[i] = (int) ((i < 4 ? high : low) >>> (48 - 16 * (i % 4))) & 0xffff;
+            run = groups[i] == 0 ? run + 1 : 0;
             if (run > length) {
-                start = i;
+                start = i + 1 - run;
                 length = run;
             }
-            i += run;
         }
         if (start < 0) {
             return join(groups, 0, groups.length);

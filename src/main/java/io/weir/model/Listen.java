@@ -46,10 +46,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /**
-     * The fields that were added after the first release. New record components would break the public API, so these
-     * fields are attached to the list {@code interfaces}. {@link AnnotatedList} explains how.
-     */
+    /** The fields that were added after the first release; see {@link AnnotatedList}. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -83,22 +80,17 @@ public record Listen(
     }
 
     public Listen withInterfaces(List<String> names) {
-        return new Listen(
-                AnnotatedList.of(names, new Hidden(hidden().furtherAddresses(), isLocal()), Hidden.NONE),
-                ports,
-                address,
-                protocols);
+        Hidden hidden = new Hidden(hidden().furtherAddresses(), isLocal());
+        return new Listen(AnnotatedList.of(names, hidden, Hidden.NONE), ports, address, protocols);
     }
 
     /** Returns a copy with these VIPs. An empty list means every address of this host. */
     public Listen withAddresses(List<IpAddress> vips) {
         List<IpAddress> further =
                 vips.size() < 2 ? List.of() : vips.stream().distinct().skip(1).toList();
+        List<String> annotated = AnnotatedList.of(interfaces, new Hidden(further, vips.isEmpty()), Hidden.NONE);
         return new Listen(
-                AnnotatedList.of(interfaces, new Hidden(further, vips.isEmpty()), Hidden.NONE),
-                ports,
-                vips.isEmpty() ? Optional.empty() : Optional.of(vips.getFirst()),
-                protocols);
+                annotated, ports, vips.isEmpty() ? Optional.empty() : Optional.of(vips.getFirst()), protocols);
     }
 
     /**

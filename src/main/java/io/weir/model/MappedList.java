@@ -4,10 +4,7 @@ import java.util.AbstractList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * A list that computes each element on access, so that a large list can be serialized without holding all results in
- * memory.
- */
+/** Computes each element on access, so that a large list can be serialized without holding all results in memory. */
 public final class MappedList<S, T> extends AbstractList<T> {
 
     private final List<S> sources;

@@ -2,10 +2,7 @@ package io.weir.model;
 
 import java.util.regex.Pattern;
 
-/**
- * The name of a node in its cluster. The name has 1 to 64 characters from {@code [A-Za-z0-9._-]}, and is kept across
- * restarts.
- */
+/** The name of a node in its cluster: 1 to 64 characters from {@code [A-Za-z0-9._-]}. It is kept across restarts. */
 public record NodeId(String name) implements Comparable<NodeId> {
 
     private static final Pattern NAME = Pattern.compile(Proxy.NAME_PATTERN);

@@ -35,26 +35,25 @@ public final class PoolRules {
     /** Checks one proxy against the settings and against the proxies that were checked before. */
     public List<Violation> violations(Proxy proxy) {
         List<Violation> found = new ArrayList<>();
-        DirectReturn.obstacles(proxy).forEach(why -> found.add(new Violation("mode", why)));
+        DirectReturn.obstacles(proxy).forEach(text -> found.add(new Violation("mode", text)));
         proxy.option(ProxyOption.STORED_PERSISTENCE)
                 .flatMap(stored -> persistence(proxy, stored))
-                .ifPresent(why -> found.add(new Violation("session-persistence", why)));
+                .ifPresent(text -> found.add(new Violation("session-persistence", text)));
         proxy.option(ProxyOption.NOTIFY)
-                .flatMap(this::unknown)
-                .ifPresent(why -> found.add(new Violation("notify", why)));
-        unknownCheckCommand(proxy).ifPresent(why -> found.add(new Violation("health-check", why)));
-        excess(proxy).ifPresent(found::add);
+                .flatMap(this::unknownCommand)
+                .ifPresent(text -> found.add(new Violation("notify", text)));
+        unknownCheckCommand(proxy).ifPresent(text -> found.add(new Violation("health-check", text)));
+        tooManyPrefixes(proxy).ifPresent(found::add);
         return found;
     }
 
     /** Returns an error message if the {@code :address-hook} names an unknown command, or is combined with BGP. */
     public Optional<String> addressHookError() {
-        return settings.addressHook()
-                .flatMap(name -> settings.bgp().enabled()
-                        ? Optional.of(
-                                "with :bgp every node gets traffic for the VIPs, but the hook routes them to one node:"
-                                        + " remove :address-hook or :bgp")
-                        : unknown(name));
+        if (settings.addressHook().isPresent() && settings.bgp().enabled()) {
+            return Optional.of("with :bgp every node gets traffic for the VIPs, but the hook routes them to one node:"
+                    + " remove :address-hook or :bgp");
+        }
+        return settings.addressHook().flatMap(this::unknownCommand);
     }
 
     private Optional<String> persistence(Proxy proxy, StoredPersistence stored) {
@@ -70,48 +69,41 @@ public final class PoolRules {
     }
 
     private Optional<String> unknownCheckCommand(Proxy proxy) {
-        Optional<String> ofProxy = unknown(proxy.healthDefaults(settings));
+        Optional<String> ofProxy = unknownCommand(proxy.healthDefaults(settings));
         if (ofProxy.isPresent()
                 || !proxy.hasTarget(target -> target.healthCheck().isPresent())) {
             return ofProxy;
         }
         return proxy.targets()
-                .flatMap(target -> target.healthCheck().flatMap(this::unknown).stream())
+                .flatMap(target -> target.healthCheck().flatMap(this::unknownCommand).stream())
                 .findFirst();
     }
 
-    private Optional<String> unknown(HealthCheck check) {
+    private Optional<String> unknownCommand(HealthCheck check) {
         return check.type() == HealthCheck.Type.COMMAND
-                ? unknown(check.options().command().orElse(""))
+                ? unknownCommand(check.options().command().orElse(""))
                 : Optional.empty();
     }
 
-    private Optional<String> unknown(String command) {
+    private Optional<String> unknownCommand(String command) {
         return settings.commands().containsKey(command)
                 ? Optional.empty()
                 : Optional.of("there is no command \"" + command
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /**
-     * Checks the limit on the total number of prefixes in allow and deny lists. If several proxies have the same two
-     * lists, their prefixes are counted only once.
-     */
-    private Optional<Violation> excess(Proxy proxy) {
+    /** Limits the total size of allow and deny lists. Proxies that have the same two lists count only once. */
+    private Optional<Violation> tooManyPrefixes(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
-        if (pair.getFirst().isEmpty() && pair.getLast().isEmpty()) {
+        if ((pair.getFirst().isEmpty() && pair.getLast().isEmpty()) || !lists.add(pair)) {
             return Optional.empty();
         }
-        int own = lists.add(pair)
-                ? pair.stream()
-                        .flatMap(Optional::stream)
-                        .mapToInt(list -> list.all().size())
-                        .sum()
-                : 0;
+        int own = Prefixes.size(pair.getFirst()) + Prefixes.size(pair.getLast());
         prefixes += own;
-        return Optional.of(new Violation(
-                        pair.getLast().isPresent() ? "deny" : "allow",
-                        "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes))
-                .filter(_ -> own > 0 && prefixes > Prefixes.MAX);
+        if (own == 0 || prefixes <= Prefixes.MAX) {
+            return Optional.empty();
+        }
+        String text = "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes;
+        return Optional.of(new Violation(pair.getLast().isPresent() ? "deny" : "allow", text));
     }
 }

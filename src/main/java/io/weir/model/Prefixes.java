@@ -42,9 +42,8 @@ public final class Prefixes {
         long sum = 1;
         for (Cidr prefix : all) {
             IpAddress address = prefix.address();
-            sum = mix(
-                    mix(mix(sum, address.high()), address.low()),
-                    prefix.prefixLength() * 256L + address.family().bits());
+            sum = mix(mix(sum, address.high()), address.low());
+            sum = mix(sum, prefix.prefixLength() * 256L + address.family().bits());
         }
         return sum;
     }
@@ -52,6 +51,10 @@ public final class Prefixes {
     private static long mix(long sum, long more) {
         long product = (sum ^ more) * 0x9E3779B97F4A7C15L;
         return (product ^ product >>> 32) * 0xBF58476D1CE4E5B9L + 1;
+    }
+
+    static int size(Optional<Prefixes> list) {
+        return list.isPresent() ? list.get().all.size() : 0;
     }
 
     public List<Cidr> all() {

@@ -184,21 +184,18 @@ public record Proxy(
     /** Returns the configured source NAT addresses, sorted. If a family has none, Weir chooses an address itself. */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
-        return translatesSource() || hasTunnel()
-                ? option(ProxyOption.SOURCE_ADDRESSES).orElse(common).stream()
-                        .sorted()
-                        .toList()
-                : List.of();
+        List<IpAddress> listed = option(ProxyOption.SOURCE_ADDRESSES).orElse(common);
+        return translatesSource() || hasTunnel() ? listed.stream().sorted().toList() : List.of();
     }
 
     public Stream<Group> groups() {
-        return sourceRoutes.isEmpty() && sniRoutes.isEmpty()
-                ? Stream.of(defaultGroup)
-                : Stream.concat(
-                        Stream.of(defaultGroup),
-                        Stream.concat(
-                                sourceRoutes.stream().map(SourceRoute::group),
-                                sniRoutes.stream().map(SniRoute::group)));
+        if (sourceRoutes.isEmpty() && sniRoutes.isEmpty()) {
+            return Stream.of(defaultGroup);
+        }
+        Stream<Group> ofRoutes = Stream.concat(
+                sourceRoutes.stream().map(SourceRoute::group),
+                sniRoutes.stream().map(SniRoute::group));
+        return Stream.concat(Stream.of(defaultGroup), ofRoutes);
     }
 
     /** Returns the targets of all groups. A target can occur several times. */

@@ -2,8 +2,10 @@ package io.weir.model;
 
 import io.weir.model.ControlPlane.Algorithm;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -152,6 +154,7 @@ public final class ProxyOption<T> {
 
     static void checkSourceAddresses(List<IpAddress> addresses) {
         Set<IpAddress> seen = new HashSet<>();
+        Map<IpAddress.Family, Integer> counts = new HashMap<>();
         for (IpAddress address : addresses) {
             if (address.isLoopback() || address.isUnspecified() || address.isMulticast()) {
                 throw new IllegalArgumentException(
@@ -160,10 +163,7 @@ public final class ProxyOption<T> {
             if (!seen.add(address)) {
                 throw new IllegalArgumentException(address + " is listed twice");
             }
-            if (seen.stream()
-                            .filter(other -> other.family() == address.family())
-                            .count()
-                    > SOURCES_OF_FAMILY) {
+            if (counts.merge(address.family(), 1, Integer::sum) > SOURCES_OF_FAMILY) {
                 throw new IllegalArgumentException("there can be " + SOURCES_OF_FAMILY
                         + " source addresses of each family, and " + address + " is one more");
             }

@@ -6,7 +6,6 @@ import io.weir.model.Contradiction.Listener.Place;
 import io.weir.model.Contradiction.NoPort;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.SourceRoute.Source;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Checks that the parts of a configuration are consistent. It is used for files, the Java API and the admin API. */
 public final class Rules {
@@ -63,16 +61,14 @@ public final class Rules {
                         .toList();
         for (int i = 0; i < proxies.size(); i++) {
             Proxy proxy = proxies.get(i);
-            rules.name(i, proxy.name());
+            Integer first = rules.names.putIfAbsent(proxy.name(), i);
+            if (first != null) {
+                found.accept(new Contradiction.NameTaken(i, first, proxy.name()));
+            }
             if (!listenAsBefore) {
                 // A listener without :interfaces may use any interface, so check it on every configured interface.
-                rules.listeners(
-                        i,
-                        proxy.listen(),
-                        proxy.withLoopback(
-                                proxy.listen().interfaces().isEmpty()
-                                        ? named
-                                        : proxy.listen().interfaces()));
+                List<String> own = proxy.listen().interfaces();
+                rules.listeners(i, proxy.listen(), proxy.withLoopback(own.isEmpty() ? named : own));
             }
             if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
                 rules.parts(i, proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
@@ -100,26 +96,15 @@ public final class Rules {
         hasTunnel = proxy.hasTunnel();
         crossesFamilies = proxy.crossesFamilies();
         if (known.filter(last -> last.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
-            group(
-                    number,
-                    new GroupPlace.Default(),
-                    proxy.defaultGroup(),
-                    proxy.listen().addresses().stream()
-                            .map(IpAddress::family)
-                            .distinct()
-                            .toList());
+            List<IpAddress> vips = proxy.listen().addresses();
+            List<Family> clients =
+                    vips.stream().map(IpAddress::family).distinct().toList();
+            group(number, new GroupPlace.Default(), proxy.defaultGroup(), clients);
         }
-        int[] positions = Alignment.of(known.map(Proxy::sourceRoutes).orElse(List.of()), proxy.sourceRoutes());
-        sourceRoutes(number, proxy.sourceRoutes(), positions, proxy.listen().family());
-        int[] named = Alignment.of(known.map(Proxy::sniRoutes).orElse(List.of()), proxy.sniRoutes());
-        sniRoutes(number, proxy.sniRoutes(), named, proxy.listen().family());
-    }
-
-    private void name(int proxy, String name) {
-        Integer first = names.putIfAbsent(name, proxy);
-        if (first != null) {
-            found.accept(new Contradiction.NameTaken(proxy, first, name));
-        }
+        Optional<Family> vip = proxy.listen().family();
+        sourceRoutes(
+                number, proxy.sourceRoutes(), known.map(Proxy::sourceRoutes).orElse(List.of()), vip);
+        sniRoutes(number, proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
     /**
@@ -128,41 +113,33 @@ public final class Rules {
      */
     private void listeners(int proxy, Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
-        for (Listener listener : listenersOf(listen, interfaces)) {
-            Integer first =
-                    listener.ports().isOnePort() ? listeners.putIfAbsent(listener, proxy) : addRange(proxy, listener);
-            if (first != null && first != proxy && reported.add(first)) {
-                found.accept(new Contradiction.ListenerTaken(proxy, first, listener));
-            }
-        }
-    }
-
-    /** Registers a port range. Returns the index of a proxy with an overlapping range, or null. */
-    private @Nullable Integer addRange(int proxy, Listener listener) {
-        Listener place = new Listener(listener.place(), 1, listener.protocol());
-        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>())
-                .add(listener.ports(), proxy)
-                .orElse(null);
-    }
-
-    private static List<Listener> listenersOf(Listen listen, List<String> interfaces) {
         List<Place> places = listen.address().isPresent()
                 ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
                 : interfaces.stream().<Place>map(Place.Interface::new).toList();
-        List<Listener> listeners = new ArrayList<>();
         for (Place place : places) {
             for (Protocol protocol : new TreeSet<>(listen.protocols())) {
-                listen.ports().forEach(ports -> listeners.add(new Listener(place, ports, protocol)));
+                for (PortRange ports : listen.ports()) {
+                    Listener listener = new Listener(place, ports, protocol);
+                    int first = register(proxy, listener).orElse(proxy);
+                    if (first != proxy && reported.add(first)) {
+                        found.accept(new Contradiction.ListenerTaken(proxy, first, listener));
+                    }
+                }
             }
         }
-        return listeners;
     }
 
-    /**
-     * @param known {@code known[i]} is the index that route {@code i} had in the proxy's last valid configuration. It
-     *     is -1 for a new route
-     */
-    private void sourceRoutes(int proxy, List<SourceRoute> routes, int[] known, Optional<Family> vip) {
+    /** Registers a listener, or returns the index of the proxy that has the same port or an overlapping range. */
+    private Optional<Integer> register(int proxy, Listener listener) {
+        if (listener.ports().isOnePort()) {
+            return Optional.ofNullable(listeners.putIfAbsent(listener, proxy));
+        }
+        Listener place = new Listener(listener.place(), 1, listener.protocol());
+        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>()).add(listener.ports(), proxy);
+    }
+
+    private void sourceRoutes(int proxy, List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
+        int[] known = Alignment.of(lastValid, routes); // -1 for a new route
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
             if (known[i] < 0) {
@@ -188,20 +165,15 @@ public final class Rules {
                 found.accept(new Contradiction.SourceTaken(proxy, i, first, route.source()));
             }
             if (known[i] < 0) {
-                group(
-                        proxy,
-                        new GroupPlace.OfSourceRoute(i),
-                        route.group(),
-                        clients.map(List::of).orElse(List.of()));
+                List<Family> families = clients.map(List::of).orElse(List.of());
+                group(proxy, new GroupPlace.OfSourceRoute(i), route.group(), families);
             }
         }
     }
 
-    /**
-     * @param known {@code known[i]} is the index that route {@code i} had in the proxy's last valid configuration. It
-     *     is -1 for a new route
-     */
-    private void sniRoutes(int proxy, List<SniRoute> routes, int[] known, Optional<Family> vip) {
+    private void sniRoutes(int proxy, List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
+        int[] known = Alignment.of(lastValid, routes); // -1 for a new route
+        List<Family> families = vip.map(List::of).orElse(List.of());
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
             SniRoute route = routes.get(i);
@@ -210,11 +182,7 @@ public final class Rules {
                 found.accept(new Contradiction.SniNameTaken(proxy, i, first, route.hostname()));
             }
             if (known[i] < 0) {
-                group(
-                        proxy,
-                        new GroupPlace.OfSniRoute(i),
-                        route.group(),
-                        vip.stream().toList());
+                group(proxy, new GroupPlace.OfSniRoute(i), route.group(), families);
             }
         }
     }
@@ -243,11 +211,9 @@ public final class Rules {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
         for (Target target : group.targets()) {
-            if (!seen.add(hasNames ? target.destination().text() : target.destination())) {
-                return true;
-            }
+            seen.add(hasNames ? target.destination().text() : target.destination());
         }
-        return false;
+        return seen.size() < group.targets().size();
     }
 
     /** Whether a group has a target of this address family. A host name can resolve to either family. */

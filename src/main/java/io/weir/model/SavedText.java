@@ -3,7 +3,6 @@ package io.weir.model;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
-import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -36,11 +35,7 @@ public final class SavedText {
 
     /** Like {@link #decode}, but replaces invalid characters instead of failing. */
     public static String decodeLeniently(byte[] bytes) {
-        try {
-            return decode(bytes);
-        } catch (NoTextException otherEncoding) {
-            return new String(bytes, StandardCharsets.UTF_8);
-        }
+        return decodeOr(StandardCharsets.UTF_8, bytes);
     }
 
     /** Decodes the bytes, and removes the byte-order mark. */
@@ -53,22 +48,24 @@ public final class SavedText {
     }
 
     private static void requireValid(byte[] bytes) throws NoTextException {
-        CharsetDecoder decoder = charset(bytes).newDecoder();
-        CharBuffer out = CharBuffer.allocate(bytes.length);
-        CoderResult result = decoder.decode(ByteBuffer.wrap(bytes), out, true);
-        String text = out.flip().toString();
+        CharBuffer valid = CharBuffer.allocate(bytes.length);
+        CoderResult result = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes), valid, true);
         if (result.isError()) {
-            throw new NoTextException(1
-                    + (int) text.chars().filter(character -> character == '\n').count());
+            long lineEnds = valid.flip().chars().filter(next -> next == '\n').count();
+            throw new NoTextException(1 + (int) lineEnds);
         }
     }
 
     /** Like {@link #decode}, but falls back to Latin-1, for files whose comments may use any encoding. */
     public static String decodeOrLatin1(byte[] file) {
+        return decodeOr(StandardCharsets.ISO_8859_1, file);
+    }
+
+    private static String decodeOr(Charset fallback, byte[] bytes) {
         try {
-            return decode(file);
-        } catch (NoTextException notUtf8) {
-            return new String(file, StandardCharsets.ISO_8859_1);
+            return decode(bytes);
+        } catch (NoTextException otherEncoding) {
+            return new String(bytes, fallback);
         }
     }
 
@@ -78,11 +75,9 @@ public final class SavedText {
      */
     private static Charset charset(byte[] bytes) {
         int[] start = new int[4];
-        for (int i = 0; i < 4; i++) {
-            start[i] = i < bytes.length ? bytes[i] & 0xff : -1;
-        }
+        Arrays.setAll(start, i -> i < bytes.length ? bytes[i] & 0xff : -1);
         if (Arrays.equals(start, new int[] {0xff, 0xfe, 0, 0}) || start[0] > 0 && start[1] == 0 && start[2] == 0) {
-            return Charset.forName("UTF-32LE");
+            return StandardCharsets.UTF_32LE;
         }
         if (start[0] == 0xff && start[1] == 0xfe || start[0] > 0 && start[1] == 0) {
             return StandardCharsets.UTF_16LE;

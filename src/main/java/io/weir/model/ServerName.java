@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Normalizes the configured name of an SNI route to the form that clients send (RFC 6066, section 3). */
-final class ServerName {
+record ServerName(String typed) {
 
     private static final int MAX_LENGTH = Destination.MAX_HOST_LENGTH;
     private static final int MAX_LABEL = 63;
@@ -26,27 +26,14 @@ final class ServerName {
     private static final Pattern FORBIDDEN = Pattern.compile(
             "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");
 
-    /**
-     * A zero-width joiner is only valid after a virama (a combining mark) or a letter of a cursive script (RFC 5892,
-     * appendix A).
-     */
+    /** A zero-width joiner must follow a virama (a combining mark) or a cursive letter (RFC 5892, appendix A). */
     private static final Pattern STRAY_JOINER = Pattern.compile(
             "(?<![\\p{M}\\p{IsArabic}\\p{IsSyriac}\\p{IsNko}\\p{IsMongolian}])\\u200c|(?<!\\p{M})\\u200d");
 
     private static final Pattern LEADING_MARK = Pattern.compile("^\\p{M}");
 
-    private final String typed;
-
-    private ServerName(String typed) {
-        this.typed = typed;
-    }
-
     /** @throws IllegalArgumentException if the text is not a valid server name */
-    static String normalised(String typed) {
-        return new ServerName(typed).name();
-    }
-
-    private String name() {
+    String normalised() {
         // Refuse huge input before encoding it. The factor 4 leaves room for decomposed Unicode letters.
         refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
         String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
@@ -112,14 +99,14 @@ final class ServerName {
         }
     }
 
-    private void refuseIf(boolean isWrong, String why) {
+    private void refuseIf(boolean isWrong, String problem) {
         if (isWrong) {
-            throw refusal(why);
+            throw refusal(problem);
         }
     }
 
-    private IllegalArgumentException refusal(String why) {
+    private IllegalArgumentException refusal(String problem) {
         String quoted = typed.length() > MAX_QUOTED ? typed.substring(0, MAX_QUOTED) + "…" : typed;
-        return new AdvisingException("'" + quoted + "' " + why);
+        return new AdvisingException("'" + quoted + "' " + problem);
     }
 }

@@ -147,12 +147,7 @@ public record Settings(
         return with(other, hidden());
     }
 
-    /**
-     * The settings that were added after the first release. Adding them to {@link Settings} as record components would
-     * break users' code, and Java allows no other instance fields in a record. As a workaround, they are attached to a
-     * list that {@link Settings} already has; see {@link AnnotatedList}. That list is the cluster's seeds, which are
-     * otherwise unrelated to these settings.
-     */
+    /** The settings that were added after the first release; see {@link AnnotatedList}. */
     private record Hidden(
             List<IpAddress> sourceAddresses,
             List<Cidr> sourceNetworks,
@@ -180,7 +175,6 @@ public record Settings(
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
         return with(
-                control,
                 new Hidden(List.copyOf(addresses), sourceNetworks(), bgp(), commands(), revisions(), addressHook()));
     }
 
@@ -200,7 +194,6 @@ public record Settings(
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);
         return with(
-                control,
                 new Hidden(sourceAddresses(), List.copyOf(networks), bgp(), commands(), revisions(), addressHook()));
     }
 
@@ -213,9 +206,7 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(
-                control,
-                new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions(), addressHook()));
+        return with(new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions(), addressHook()));
     }
 
     /** Returns the command lines that health checks, notifications and the address hook may run, keyed by name. */
@@ -225,7 +216,6 @@ public record Settings(
 
     public Settings withCommands(Map<String, List<String>> other) {
         return with(
-                control,
                 new Hidden(sourceAddresses(), sourceNetworks(), bgp(), Map.copyOf(other), revisions(), addressHook()));
     }
 
@@ -235,7 +225,7 @@ public record Settings(
     }
 
     public Settings withRevisions(boolean kept) {
-        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept, addressHook()));
+        return with(new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept, addressHook()));
     }
 
     /** Returns the name of the command, if any, that routes the VIPs and source NAT addresses to the VRRP master. */
@@ -244,7 +234,11 @@ public record Settings(
     }
 
     public Settings withAddressHook(Optional<String> name) {
-        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), revisions(), name));
+        return with(new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), revisions(), name));
+    }
+
+    private Settings with(Hidden hidden) {
+        return with(control, hidden);
     }
 
     private Settings with(ControlPlane plain, Hidden hidden) {

@@ -25,7 +25,7 @@ public record SniRoute(String hostname, Group group, boolean sessionPersistence)
      * @throws IllegalArgumentException if it is not a valid server name
      */
     public static String normalised(String hostname) {
-        return ServerName.normalised(hostname);
+        return new ServerName(hostname).normalised();
     }
 
     public SniRoute withGroup(Group other) {

@@ -22,22 +22,20 @@ public final class SourceNetworks {
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
-            return Optional.of(
-                    "connections of " + proxy.name()
-                            + " end when routers send them to another node: write :source-addresses with an address that only this node has, in one of the :source-networks");
+            return Optional.of("connections of " + proxy.name() + " end when routers send them to another node: write"
+                    + " :source-addresses with an address that only this node has, in one of the :source-networks");
         }
         String subject = "the source address " + address + " of " + proxy.name();
-        if (proxy.listen().addresses().contains(address)
-                || (settings.revisions()
-                        && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent())) {
-            return Optional.of(
-                    subject
-                            + " is the same on all nodes, so handshakes fail if the reply reaches another node: write a different address in each node's :settings, and none in the proxy");
+        boolean isSetByProxy = proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent();
+        if (proxy.listen().addresses().contains(address) || (settings.revisions() && isSetByProxy)) {
+            return Optional.of(subject + " is the same on all nodes, so handshakes fail if the reply reaches another"
+                    + " node: write a different address in each node's :settings, and none in the proxy");
         }
-        return Optional.of(
-                        subject
-                                + " reaches only one node, so its connections end if that node dies: write :source-networks with an unused prefix, and give each node :source-addresses in it")
-                .filter(_ -> !settings.isInSourceNetwork(address));
+        if (settings.isInSourceNetwork(address)) {
+            return Optional.empty();
+        }
+        return Optional.of(subject + " reaches only one node, so its connections end if that node dies: write"
+                + " :source-networks with an unused prefix, and give each node :source-addresses in it");
     }
 
     static void check(List<Cidr> networks) {

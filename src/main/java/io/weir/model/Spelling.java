@@ -3,7 +3,6 @@ package io.weir.model;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -12,19 +11,6 @@ public final class Spelling {
 
     /** Only this many leading characters are compared, to limit the cost. Every configuration key is shorter. */
     private static final int MAX_COMPARED = 64;
-
-    private static final Map<String, String> SYNONYMS = Map.ofEntries(
-            Map.entry("pct", "rate"),
-            Map.entry("percent", "rate"),
-            Map.entry("percentage", "rate"),
-            Map.entry("ratio", "rate"),
-            Map.entry("seconds", "sec"),
-            Map.entry("secs", "sec"),
-            Map.entry("s", "sec"),
-            Map.entry("millis", "ms"),
-            Map.entry("msec", "ms"),
-            Map.entry("milliseconds", "ms"),
-            Map.entry("addr", "address"));
 
     private Spelling() {}
 
@@ -48,20 +34,20 @@ public final class Spelling {
                 .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
     }
 
-    /**
-     * Splits a word at hyphens and unifies synonyms, so {@code error-threshold-pct} has the same parts as {@code
-     * error-rate-threshold}.
-     */
+    /** Splits at hyphens and unifies synonyms, so "error-threshold-pct" has the parts of "error-rate-threshold". */
     private static Set<String> parts(String word) {
         return Arrays.stream(word.split("-"))
-                .map(part -> SYNONYMS.getOrDefault(part, part))
+                .map(part -> switch (part) {
+                    case "pct", "percent", "percentage", "ratio" -> "rate";
+                    case "seconds", "secs", "s" -> "sec";
+                    case "millis", "msec", "milliseconds" -> "ms";
+                    case "addr" -> "address";
+                    default -> part;
+                })
                 .collect(Collectors.toSet());
     }
 
-    /**
-     * The edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters (optimal string
-     * alignment).
-     */
+    /** Counts insertions, deletions, substitutions and swaps of adjacent characters (optimal string alignment). */
     static int edits(String from, String to) {
         int[][] cost = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {

@@ -8,25 +8,26 @@ import java.util.Optional;
  * name with an optional port, or a target's name from the configuration.
  */
 public record TargetName(String text) {
+
+    private static final String BRACKETED = "^\\[(.*)]$";
+    private static final String NAME_AND_PORT =
+            "(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?";
+
     /**
      * Parses the text. A bare IP address is normalized. Returns empty if the text is invalid. Also returns empty for an
      * IP address with a port; use {@link #address} for that.
      */
     public static Optional<TargetName> of(String text) {
-        try {
-            return Optional.of(new TargetName(
-                    IpAddress.parse(text.replaceFirst("^\\[(.*)]$", "$1")).toString()));
-        } catch (IllegalArgumentException noAddress) {
-            return Optional.of(new TargetName(text))
-                    .filter(_ -> text.matches("(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1,"
-                            + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?"));
-        }
+        return IpAddress.tryParse(text.replaceFirst(BRACKETED, "$1"))
+                .map(IpAddress::toString)
+                .or(() -> text.matches(NAME_AND_PORT) ? Optional.of(text) : Optional.empty())
+                .map(TargetName::new);
     }
 
     /** Parses an address with a port, or a bare address, which stands for all ports. */
     public static Endpoint address(String text) {
         try {
-            return Endpoint.withoutPort(text.replaceFirst("^\\[(.*)]$", "$1"));
+            return Endpoint.withoutPort(text.replaceFirst(BRACKETED, "$1"));
         } catch (IllegalArgumentException hasMore) {
             return Endpoint.parseTarget(text);
         }

@@ -45,7 +45,6 @@ public record TargetSource(Kind kind, String location) {
         }
     }
 
-    /** Whether the text is a port. {@code file:80} means port 80 of a host named "file", not a file named "80". */
     private static boolean isPort(String location) {
         return location.chars().allMatch(Character::isDigit) || location.equals(Endpoint.ANY_PORT);
     }

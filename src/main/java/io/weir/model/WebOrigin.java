@@ -23,11 +23,11 @@ public final class WebOrigin {
             return Optional.empty();
         }
         String scheme = parts.group("scheme");
-        int usual = scheme.equals("https") ? 443 : 80;
-        int port = parts.group("port") == null ? usual : Integer.parseInt(parts.group("port"));
+        int defaultPort = scheme.equals("https") ? 443 : 80;
+        int port = parts.group("port") == null ? defaultPort : Integer.parseInt(parts.group("port"));
         return host(parts.group("host"))
                 .filter(_ -> port <= PortRange.MAX_PORT)
-                .map(host -> scheme + "://" + host + (port == usual ? "" : ":" + port));
+                .map(host -> scheme + "://" + host + (port == defaultPort ? "" : ":" + port));
     }
 
     private static Optional<String> host(String text) {
@@ -36,7 +36,7 @@ public final class WebOrigin {
                 return Optional.of(
                         IpAddress.parse(text.substring(1, text.length() - 1)).beforePort());
             }
-            return Optional.of(text.matches("\\p{ASCII}+") ? text : ServerName.normalised(text));
+            return Optional.of(text.matches("\\p{ASCII}+") ? text : new ServerName(text).normalised());
         } catch (IllegalArgumentException noHost) {
             return Optional.empty();
         }
