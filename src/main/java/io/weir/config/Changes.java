@@ -8,6 +8,7 @@ import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Structure;
 import io.weir.config.schema.WrittenList;
 import io.weir.model.Change;
+import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
@@ -28,15 +29,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Changes {
 
-    private static final String ADMIN = "settings.admin-api";
-    private static final String CLUSTER = "settings.cluster";
-
     /** Maps the path of each setting to whether changing it needs a restart. */
     private static final Map<String, Restart> RESTARTS = restarts("settings", SettingsKeys.STRUCTURE);
 
     private final boolean hasAdmin;
     private final boolean hasCluster;
+
     private final List<Change> found = new ArrayList<>();
+
+    private Changes(boolean hasAdmin, boolean hasCluster) {
+        this.hasAdmin = hasAdmin;
+        this.hasCluster = hasCluster;
+    }
 
     private static Map<String, Restart> restarts(String path, Structure<?> structure) {
         Map<String, Restart> found = new HashMap<>();
@@ -50,18 +54,13 @@ public final class Changes {
         return found;
     }
 
-    private Changes(boolean hasAdmin, boolean hasCluster) {
-        this.hasAdmin = hasAdmin;
-        this.hasCluster = hasCluster;
-    }
-
     /** Returns the differences between two configurations, in the order of the keys in {@code after}. */
     public static List<Change> between(Desired before, Desired after) {
+        ControlPlane old = before.settings().control();
+        ControlPlane current = after.settings().control();
         Changes changes = new Changes(
-                before.settings().control().adminApi().enabled()
-                        || after.settings().control().adminApi().enabled(),
-                before.settings().control().cluster().enabled()
-                        || after.settings().control().cluster().enabled());
+                old.adminApi().enabled() || current.adminApi().enabled(),
+                old.cluster().enabled() || current.cluster().enabled());
         changes.compareProxies(byName(before), byName(after));
         changes.compare(
                 "settings",
@@ -73,7 +72,7 @@ public final class Changes {
     /** Compares two sets of configuration fragments. Each map is keyed by the fragment's path in the configuration. */
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
-        both(before, after).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
+        allKeys(after, before).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
         return List.copyOf(changes.found);
     }
 
@@ -83,12 +82,9 @@ public final class Changes {
         return proxies;
     }
 
-    /**
-     * Compares the old and the new proxies by name. A detailed comparison needs a {@link ConfigTree} of each proxy. To
-     * save memory, these trees are built only for changed proxies, one proxy at a time.
-     */
+    /** To save memory, builds a {@link ConfigTree} only for changed proxies, one proxy at a time. */
     private void compareProxies(Map<String, Proxy> before, Map<String, Proxy> after) {
-        for (String name : both(before, after)) {
+        for (String name : allKeys(after, before)) {
             Proxy old = before.get(name);
             Proxy current = after.get(name);
             if (!Objects.equals(old, current)) {
@@ -108,17 +104,15 @@ public final class Changes {
                 && areMaps(later)) {
             compareItems(path, earlier, later);
         } else if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
-            for (String key : both(old, current)) {
+            for (String key : allKeys(current, old)) {
                 compare(Paths.key(path, key), old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // The whole key :sni-routes was added or removed. Report each route as a separate change, because the whole
-            // list would be too long to print. In contrast, :source-routes is reported as a single change, because API
-            // clients expect that.
+            // Report each SNI route separately, because the whole list would be too long to print. An added or removed
+            // :source-routes is a single change, because API clients expect that.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
-            boolean needsRestart =
-                    isInEffect(path) && RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after);
+            boolean needsRestart = RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
             found.add(new Change(path, text(path, before), text(path, after), needsRestart));
         }
     }
@@ -126,19 +120,16 @@ public final class Changes {
     private void compareItems(String path, List<?> before, List<?> after) {
         Map<String, Object> old = named(before, after);
         Map<String, Object> current = named(after, before);
-        for (String name : both(old, current)) {
+        for (String name : allKeys(current, old)) {
             compare(path + "[" + name + "]", old.get(name), current.get(name));
         }
     }
 
-    /** Returns the union of the keys of two maps, starting with the keys of {@code after}. */
-    private static Set<String> both(Map<?, ?> before, Map<?, ?> after) {
+    /** Returns the union of the keys of two maps, in order. */
+    static Set<String> allKeys(Map<?, ?> first, Map<?, ?> second) {
         Set<String> keys = new LinkedHashSet<>();
-        for (Map<?, ?> map : List.of(after, before)) {
-            for (Object key : map.keySet()) {
-                keys.add(String.valueOf(key));
-            }
-        }
+        first.keySet().forEach(key -> keys.add(String.valueOf(key)));
+        second.keySet().forEach(key -> keys.add(String.valueOf(key)));
         return keys;
     }
 
@@ -192,11 +183,9 @@ public final class Changes {
         };
     }
 
-    /**
-     * Whether a setting has any effect. Admin API and cluster settings have none if their feature is disabled in both
-     * the old and the new configuration. Changing them then needs no restart.
-     */
+    /** Admin API and cluster settings have no effect if their feature is disabled in both configurations. */
     private boolean isInEffect(String path) {
-        return (hasAdmin || !path.startsWith(ADMIN + ".")) && (hasCluster || !path.startsWith(CLUSTER + "."));
+        return (hasAdmin || !path.startsWith("settings.admin-api."))
+                && (hasCluster || !path.startsWith("settings.cluster."));
     }
 }

@@ -24,19 +24,19 @@ public final class ConfigException extends RuntimeException {
                 fileName);
     }
 
-    private ConfigException(List<ConfigFinding> findings, String fileName) {
+    ConfigException(List<ConfigFinding> findings, String fileName) {
         super(findings.stream().map(finding -> finding.render(fileName)).collect(Collectors.joining("\n")));
         this.fileName = fileName;
         this.findings = List.copyOf(findings);
     }
 
-    static ConfigException of(String fileName, List<ConfigFinding> findings) {
-        return new ConfigException(findings, fileName);
+    static ConfigException of(String fileName, ConfigFinding finding) {
+        return new ConfigException(List.of(finding), fileName);
     }
 
     static void throwIfAny(String fileName, List<ConfigFinding> findings) {
         if (!findings.isEmpty()) {
-            throw of(fileName, findings);
+            throw new ConfigException(findings, fileName);
         }
     }
 

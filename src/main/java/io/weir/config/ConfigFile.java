@@ -70,11 +70,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Parses the copy of the configuration that a running node has saved. The copy includes all default values, so it
-     * may exceed the usual size limits. This method does not read :allow and :deny files; it keeps only their
-     * checksums.
-     *
-     * @throws ConfigException if the file is unreadable or invalid
+     * Like {@link #load}, for the copy that a running node has saved. The copy includes all default values, so it may
+     * exceed the usual size limits. :allow and :deny files are not read; only their checksums are kept.
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
@@ -123,7 +120,7 @@ public final class ConfigFile {
     }
 
     private static ConfigException failure(Path file, int line, String message) {
-        return new ConfigException(file.toString(), List.of(new ConfigError("", line, message)));
+        return ConfigException.of(file.toString(), new ConfigFinding("", line, message));
     }
 
     /** Returns the path of the configuration file; empty if the text was not read from a file. */
@@ -141,7 +138,7 @@ public final class ConfigFile {
             // The usual errors would then be misleading, so report the mistake itself instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
-                    .map(error -> ConfigException.of(fileName, List.of(error)))
+                    .map(error -> ConfigException.of(fileName, error))
                     .orElse(invalid);
         }
     }
@@ -150,17 +147,14 @@ public final class ConfigFile {
         try {
             return EdnReader.read(text, maxValues);
         } catch (EdnReader.SyntaxException invalid) {
-            throw ConfigException.of(
-                    fileName,
-                    List.of(SyntaxHints.otherFormat(text)
-                            .orElseGet(() ->
-                                    new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage())))));
+            ConfigFinding error = new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage()));
+            throw ConfigException.of(fileName, SyntaxHints.otherFormat(text).orElse(error));
         }
     }
 
     static ConfigFile read(Edn document, String fileName) {
         Lines lines = new Lines(document);
-        ConfigFindings findings = new ConfigFindings();
+        ConfigFindings findings = new ConfigFindings(lines);
         Desired desired = decode(new Value(document, "", findings), lines);
         ConfigException.throwIfAny(fileName, findings.errors());
         return new ConfigFile(fileName, desired, lines, Optional.empty());
@@ -212,9 +206,9 @@ public final class ConfigFile {
      * @param messages at least one error message, keyed by its path in the configuration
      */
     public ConfigException wrong(Map<String, String> messages) {
-        ConfigFindings findings = new ConfigFindings();
-        messages.forEach((path, message) -> findings.add(path, lines.of(path), message));
-        return ConfigException.of(name, findings.errors());
+        ConfigFindings findings = new ConfigFindings(lines);
+        messages.forEach(findings::add);
+        return new ConfigException(findings.errors(), name);
     }
 
     /** Warnings about ineffective, suspicious or insecure settings, one line each. */
@@ -234,17 +228,18 @@ public final class ConfigFile {
      * untrusted, so the files that it names are not opened.
      */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
+        if (path.isEmpty()) {
+            return List.of();
+        }
         Map<String, String> problems = new TreeMap<>();
-        hosts.forEach((key, host) -> TargetSource.parse(host)
-                .filter(source -> source.kind() == TargetSource.Kind.FILE && path.isPresent())
-                .ifPresent(source -> {
-                    try {
-                        TargetFile.read(TargetFile.path(source.location(), path), Set.of());
-                    } catch (TargetFile.InvalidFileException invalid) {
-                        problems.put(key, String.valueOf(invalid.getMessage()));
-                    }
-                }));
-        if (desired.settings().revisions() && path.isPresent()) {
+        targetFiles(hosts).forEach((key, location) -> {
+            try {
+                TargetFile.read(TargetFile.path(location, path), Set.of());
+            } catch (TargetFile.InvalidFileException invalid) {
+                problems.put(key, String.valueOf(invalid.getMessage()));
+            }
+        });
+        if (desired.settings().revisions()) {
             problems.putAll(SharedText.foreignTargetFiles(
                     this, path.map(file -> file.toAbsolutePath().normalize().getParent())));
         }
@@ -253,24 +248,29 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Informational notes that need no action, one line each. */
-    public List<String> notes() {
-        return Stream.of(
-                        Exposures.note(desired).stream(),
-                        Stream.of(
-                                        "with :revisions true, this file's proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them")
-                                .filter(_ -> desired.settings().revisions()
-                                        && !desired.proxies().isEmpty()),
-                        IneffectiveSettings.quicNotes(desired),
-                        IneffectiveSettings.weightNotes(desired))
-                .flatMap(notes -> notes)
-                .toList();
+    /** Selects the files of targets from the result of {@link #hosts}. */
+    static Map<String, String> targetFiles(Map<String, String> hosts) {
+        Map<String, String> files = new TreeMap<>();
+        hosts.forEach((key, host) -> TargetSource.parse(host)
+                .filter(source -> source.kind() == TargetSource.Kind.FILE)
+                .ifPresent(source -> files.put(key, source.location())));
+        return files;
     }
 
-    /**
-     * Returns all host names, SRV names and files of targets. The key of each entry is its location in the
-     * configuration.
-     */
+    /** Informational notes that need no action, one line each. */
+    public List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        Exposures.note(desired).ifPresent(notes::add);
+        if (desired.settings().revisions() && !desired.proxies().isEmpty()) {
+            notes.add(
+                    "with :revisions true, this file's proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them");
+        }
+        IneffectiveSettings.quicNotes(desired).forEach(notes::add);
+        IneffectiveSettings.weightNotes(desired).forEach(notes::add);
+        return List.copyOf(notes);
+    }
+
+    /** Returns all host names, SRV names and files of targets, keyed by their paths in the configuration. */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {
@@ -314,7 +314,7 @@ public final class ConfigFile {
      */
     public Desired runnable() {
         List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
-        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new ConfigFinding("", 0, why)));
+        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(message -> refusals.add(new ConfigFinding("", 0, message)));
         ConfigException.throwIfAny(name, refusals);
         return desired;
     }

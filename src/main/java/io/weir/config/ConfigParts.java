@@ -3,6 +3,7 @@ package io.weir.config;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
+import io.weir.config.edn.Lines;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.HealthCheckKeys;
 import io.weir.config.keys.ProxyKeys;
@@ -79,12 +80,10 @@ public final class ConfigParts {
     }
 
     private static <T> T read(Object tree, Reader<T> reader) {
-        ConfigFindings findings = new ConfigFindings();
+        ConfigFindings findings = new ConfigFindings(Lines.NONE);
         Optional<T> read = reader.read(new Value(edn(tree), "", findings));
-        if (read.isEmpty() || !findings.errors().isEmpty()) {
-            throw ConfigException.of("", findings.errors());
-        }
-        return read.get();
+        ConfigException.throwIfAny("", findings.errors());
+        return read.orElseThrow();
     }
 
     /** Converts trees of maps, lists and plain values to EDN without line numbers. */

@@ -48,18 +48,12 @@ public final class ConfigText {
         flat(value, end);
         if (text.length() > end && (value instanceof Map<?, ?> || value instanceof List<?>)) {
             text.setLength(start);
-            items(
-                    value,
-                    "\n" + " ".repeat(column + 1),
-                    Integer.MAX_VALUE,
-                    (item, indent) -> print(item, column + indent));
+            String lineBreak = "\n" + " ".repeat(column + 1);
+            items(value, lineBreak, Integer.MAX_VALUE, (item, indent) -> print(item, column + indent));
         }
     }
 
-    /**
-     * Prints a value on one line. Stops early once the length of the output exceeds {@code end}: the caller only needs
-     * to see that the value does not fit on the line.
-     */
+    /** Prints a value on one line. Stops once the output is longer than {@code end}, as the value then cannot fit. */
     private void flat(Object value, int end) {
         switch (value) {
             case String string -> quote(string);

@@ -20,10 +20,7 @@ public final class DamagedFile {
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
-    /**
-     * The keys of {@code :admin-api}, in the order in which they are validated. {@code :bind} comes last, because a
-     * public bind address is valid only if an API key is already set.
-     */
+    /** The keys of :admin-api in validation order. :bind is last, because a public address needs an API key. */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 

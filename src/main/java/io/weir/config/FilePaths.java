@@ -22,65 +22,54 @@ import java.util.stream.Stream;
  */
 public final class FilePaths {
 
-    private static final String SETTINGS = "settings";
     private static final Map<String, Path> DEFAULTS = of(Settings.DEFAULT);
 
     private FilePaths() {}
 
-    /**
-     * Returns an error for each file path or command that {@code wanted} adds or changes, compared with {@code
-     * running}. Resetting a path to its default is allowed.
-     */
+    /** Returns an error for each path or command that is new or changed. A path may be reset to its default. */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
         Map<String, String> errors = new LinkedHashMap<>();
         of(wanted.settings()).forEach((key, file) -> {
             if (!file.equals(present.get(key)) && !file.equals(DEFAULTS.get(key))) {
-                errors.put(
-                        key,
-                        "names " + file
-                                + ", and only the configuration file may name another file of this host: write it"
-                                + " there and run 'weir reload'");
+                errors.put(key, "names " + file + ", and " + onlyInFile("another file of this host"));
             }
         });
         Map<String, List<String>> commands = wanted.settings().commands();
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
-            errors.put(
-                    Paths.key(SETTINGS, "commands"),
-                    "only the configuration file may name a program: write it there and run 'weir reload'");
+            errors.put("settings.commands", onlyInFile("a program"));
         }
-        // :address-hook selects one of the programs under :commands. Refuse a new value for this setting, because the
-        // newly selected program may not expect the arguments that Weir passes to an address hook.
+        // Another program of :commands may not expect the arguments that Weir passes to an address hook.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
-            errors.put(
-                    Paths.key(SETTINGS, "address-hook"),
-                    "only the configuration file may name the address hook: write it there and run 'weir reload'");
+            errors.put("settings.address-hook", onlyInFile("the address hook"));
         }
         return errors;
     }
 
-    /**
-     * Returns an error if {@code wanted} would read targets from a file that the running proxies do not already read.
-     * Weir usually runs as root, so only the configuration file may name a new file.
-     */
+    private static String onlyInFile(String subject) {
+        return "only the configuration file may name " + subject + ": write it there and run 'weir reload'";
+    }
+
+    /** Returns an error if {@code wanted} names a file of targets that the running proxies do not already read. */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
+        String advice = settings.revisions()
+                ? "add it with 'weir edit' or 'weir apply'"
+                : "write it there and run 'weir reload'";
         return TargetSource.files(wanted)
                 .distinct()
                 .filter(file -> TargetSource.files(running.stream().flatMap(Proxy::targets))
                         .noneMatch(file::equals))
                 .findFirst()
                 .map(file -> "only the configuration file may name the file " + file
-                        + (settings.revisions()
-                                ? ": add it with 'weir edit' or 'weir apply'"
-                                : ": write it there and run 'weir reload'")
+                        + ": " + advice
                         + ", or send the targets");
     }
 
     /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
-        collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);
+        collect("settings", SettingsKeys.STRUCTURE, settings, found);
         return found;
     }
 

@@ -2,6 +2,7 @@ package io.weir.config;
 
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
+import io.weir.config.edn.Lines;
 import io.weir.config.keys.ListenKeys;
 import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.Kind;
@@ -25,14 +26,14 @@ public final class Flags {
 
     /** Builds the configuration. Throws a {@link ConfigException} that names each invalid option. */
     public static Desired desired(List<String> interfaces, int port, String target) {
-        ConfigFindings findings = new ConfigFindings();
+        ConfigFindings findings = new ConfigFindings(Lines.NONE);
         if (interfaces.isEmpty()) {
             findings.add("--interface", 0, "is missing; name the interface to listen on, such as --interface eth0");
         }
         List<Edn> names =
                 interfaces.stream().<Edn>map(name -> new Edn.Text(name, 0)).toList();
         ListenKeys.INTERFACES.read(new Value(new Edn.Vector(names, 0), "--interface", findings));
-        Kind.port().read(new Value(new Edn.Whole(port, 0), "--port", findings));
+        Kind.PORT.read(new Value(new Edn.Whole(port, 0), "--port", findings));
         Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
         ConfigException.throwIfAny("", findings.errors());
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));

@@ -55,11 +55,11 @@ public final class KeyTable {
         return all;
     }
 
-    private static Stream<Row> rows(String around, Structure<?> structure) {
+    private static Stream<Row> rows(String prefix, Structure<?> structure) {
         return structure.keys().stream()
                 .flatMap(key -> key.kind() instanceof Structure<?> below && !hasTable(below)
-                        ? rows(around + ":" + key.name() + " ", below)
-                        : Stream.of(new Row(around + ":" + key.name(), key.meaning(), missing(key))));
+                        ? rows(prefix + ":" + key.name() + " ", below)
+                        : Stream.of(new Row(prefix + ":" + key.name(), key.meaning(), missing(key))));
     }
 
     private static boolean hasTable(Structure<?> structure) {
@@ -73,10 +73,8 @@ public final class KeyTable {
                         ? "see its table"
                         : code(key.kind().write(value)))
                 .orElse(otherwise);
-        String range = key.kind().schema().get("enum") instanceof List<?> words
-                ? others(text, words)
-                : range(key.kind().schema());
-
+        Map<String, Object> schema = key.kind().schema();
+        String range = schema.get("enum") instanceof List<?> words ? alternatives(text, words) : range(schema);
         return range.isEmpty() ? text : text + "; " + range;
     }
 
@@ -85,12 +83,12 @@ public final class KeyTable {
         return value instanceof Number ? text : "`" + text + "`";
     }
 
-    private static String others(String text, List<?> words) {
-        String others = words.stream()
+    private static String alternatives(String text, List<?> words) {
+        String alternatives = words.stream()
                 .map(word -> "`:" + word + "`")
                 .filter(word -> !word.equals(text))
                 .collect(Collectors.joining(", "));
-        return others.isEmpty() ? "" : "or " + others;
+        return alternatives.isEmpty() ? "" : "or " + alternatives;
     }
 
     private static String range(Map<?, ?> schema) {

@@ -29,35 +29,33 @@ public final class ServedText {
     public static Stream<String> of(Desired desired, UnaryOperator<String> fingerprint) {
         Settings settings = desired.settings();
         Map<String, Object> common = ShortTree.of(settings, SharedText::isCommon);
-        settings.guards()
-                .hashSeed()
-                .ifPresent(seed -> common.put(
-                        "hash-seed",
-                        fingerprint.apply("compared " + seed.text()).substring(0, 4)));
+        Optional<String> seed =
+                settings.guards().hashSeed().map(secret -> fingerprint.apply("compared " + secret.text()));
+        seed.ifPresent(hash -> common.put("hash-seed", hash.substring(0, 4)));
         Stream<String> proxies = desired.proxies().stream()
                 .sorted(Comparator.comparing(Proxy::name))
                 .map(proxy -> {
                     Map<String, Object> tree = ShortTree.of(proxy);
-                    tree.keySet()
-                            .removeIf(key -> key.equals("source-addresses")
-                                    && settings.bgp().enabled());
-                    return ":p" + proxy.name() + " " + ConfigText.line(normal(tree)) + "\n";
+                    if (settings.bgp().enabled()) {
+                        tree.remove("source-addresses");
+                    }
+                    return ":p" + proxy.name() + " " + ConfigText.line(canonical(tree)) + "\n";
                 });
-        return Stream.of(Stream.of("{"), proxies, Stream.of(":settings " + ConfigText.line(normal(common)) + "}"))
+        return Stream.of(Stream.of("{"), proxies, Stream.of(":settings " + ConfigText.line(canonical(common)) + "}"))
                 .flatMap(parts -> parts);
     }
 
-    private static Object normal(Object value) {
+    private static Object canonical(Object value) {
         if (value instanceof List<?> list) {
             return list.stream()
-                    .map(ServedText::normal)
+                    .map(ServedText::canonical)
                     .sorted(Comparator.comparing(item ->
                             ShortTree.map(item).containsKey("backup") ? "~" : Changes.name(ShortTree.map(item))))
                     .toList();
         }
         Map<String, Object> tree = new TreeMap<>(ShortTree.map(value));
         tree.remove("interfaces");
-        tree.replaceAll((_, below) -> normal(below));
+        tree.replaceAll((_, below) -> canonical(below));
         return value instanceof Map<?, ?> ? tree : value;
     }
 
@@ -68,9 +66,9 @@ public final class ServedText {
 
     private static Map<String, Object> parts(String text) {
         Map<String, Object> parts = new LinkedHashMap<>();
-        ShortTree.map(plain(ConfigFile.document(text, "", Integer.MAX_VALUE)))
-                .forEach((key, tree) ->
-                        parts.put(key.startsWith("p") ? "proxies[" + key.substring(1) + "]" : key, tree));
+        Map<String, Object> document = ShortTree.map(plain(ConfigFile.document(text, "", Integer.MAX_VALUE)));
+        document.forEach(
+                (key, tree) -> parts.put(key.startsWith("p") ? "proxies[" + key.substring(1) + "]" : key, tree));
         return parts;
     }
 
@@ -78,12 +76,9 @@ public final class ServedText {
         return switch (edn) {
             case Edn.Table table -> {
                 Map<String, Object> map = new LinkedHashMap<>();
-                table.entries()
-                        .forEach(entry -> map.put(
-                                entry.key() instanceof Edn.Word word
-                                        ? word.name()
-                                        : plain(entry.key()).toString(),
-                                plain(entry.value())));
+                for (Edn.Entry entry : table.entries()) {
+                    map.put(plain(entry.key()).toString(), plain(entry.value()));
+                }
                 yield map;
             }
             case Edn.Vector vector ->

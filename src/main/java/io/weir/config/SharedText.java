@@ -4,6 +4,7 @@ package io.weir.config;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
+import io.weir.config.edn.Lines;
 import io.weir.config.edn.Span;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.SettingsKeys;
@@ -14,6 +15,7 @@ import io.weir.model.Heap;
 import io.weir.model.Prefixes;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.Target;
 import io.weir.model.TargetSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,11 +65,6 @@ public final class SharedText {
         return without(file, false, key -> !isCommon(key));
     }
 
-    /** Removes the proxies and the cluster-wide settings from the text of a valid configuration file. */
-    static String own(String file) {
-        return without(file, true, SharedText::isCommon);
-    }
-
     /** Formats the proxies and the cluster-wide settings of a configuration as EDN. */
     public static String of(Desired desired) {
         return TextPatch.rewrite("", tree(desired));
@@ -100,7 +97,7 @@ public final class SharedText {
         if (!(ConfigFile.document(text, name, Heap.MAX_VALUES) instanceof Edn.Table document)) {
             return ConfigFile.read(text, name);
         }
-        ConfigFindings findings = new ConfigFindings();
+        ConfigFindings findings = new ConfigFindings(Lines.NONE);
         if (document.find(PROXIES).isEmpty()) {
             findings.add(PROXIES, document.line(), "is missing; write a vector of proxies");
         }
@@ -111,11 +108,11 @@ public final class SharedText {
         refuseForeignFiles(document, lists, supplied, findings);
         ConfigException.throwIfAny(name, findings.errors());
         ConfigFile file = PrefixFiles.from(
-                path -> content(path, stored, known), () -> ConfigFile.read(completed(document, own), name));
-        Map<String, String> moved = ownChanges(own, file.desired().settings());
-        moved.putAll(foreignTargetFiles(file, lists));
-        if (!moved.isEmpty()) {
-            throw file.wrong(moved);
+                path -> content(path, stored, known), () -> ConfigFile.read(withLocalSettings(document, own), name));
+        Map<String, String> errors = ownChanges(own, file.desired().settings());
+        errors.putAll(foreignTargetFiles(file, lists));
+        if (!errors.isEmpty()) {
+            throw file.wrong(errors);
         }
         return file;
     }
@@ -126,14 +123,13 @@ public final class SharedText {
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();
-        if (TargetSource.files(file.desired().proxies().stream().flatMap(Proxy::targets))
-                .findAny()
-                .isPresent()) {
-            file.hosts()
-                    .forEach((path, host) -> TargetSource.parse(host)
-                            .filter(source ->
-                                    source.kind() == TargetSource.Kind.FILE && !mayName(source.location(), lists))
-                            .ifPresent(_ -> errors.put(path, onlyIn(lists))));
+        Stream<Target> targets = file.desired().proxies().stream().flatMap(Proxy::targets);
+        if (TargetSource.files(targets).findAny().isPresent()) {
+            ConfigFile.targetFiles(file.hosts()).forEach((path, location) -> {
+                if (!mayName(location, lists)) {
+                    errors.put(path, onlyIn(lists));
+                }
+            });
         }
         return errors;
     }
@@ -149,12 +145,12 @@ public final class SharedText {
     }
 
     private static Prefixes content(Path file, Map<Path, StoredList> stored, Map<Path, Prefixes> known) {
-        Optional<Prefixes> present = Optional.ofNullable(known.get(file));
-        return Optional.ofNullable(stored.get(file))
-                .map(list -> present.filter(same -> same.checksum() == list.checksum())
-                        .orElseGet(list::prefixes))
-                .or(() -> present)
-                .orElseGet(() -> PrefixFiles.read(file));
+        Prefixes loaded = known.get(file);
+        StoredList embedded = stored.get(file);
+        if (embedded == null) {
+            return loaded == null ? PrefixFiles.read(file) : loaded;
+        }
+        return loaded != null && loaded.checksum() == embedded.checksum() ? loaded : embedded.prefixes();
     }
 
     /** Whether a file is in the directory {@code lists}. A configuration from the network may read only such files. */
@@ -175,11 +171,9 @@ public final class SharedText {
         return errors;
     }
 
-    private static Edn completed(Edn.Table document, Settings own) {
-        if (!(document.find(SETTINGS)
-                        .filter(value -> !(value instanceof Edn.Nil))
-                        .orElse(new Edn.Table(List.of(), 0))
-                instanceof Edn.Table written)) {
+    private static Edn withLocalSettings(Edn.Table document, Settings own) {
+        Optional<Edn> given = document.find(SETTINGS).filter(value -> !(value instanceof Edn.Nil));
+        if (!(given.orElse(new Edn.Table(List.of(), 0)) instanceof Edn.Table written)) {
             return document;
         }
         String ownText = ConfigText.line(
@@ -245,13 +239,9 @@ public final class SharedText {
         cluster.keySet().removeAll(List.of("node-id", "advertise-address"));
         cluster.put("bind-address", new Keyword("auto"));
         cluster.put("keyring-file", keyring.toString());
-        cluster.put(
-                "seeds",
-                Stream.concat(settings.control().cluster().seeds().stream(), Stream.of(self))
-                        .distinct()
-                        .map(Object::toString)
-                        .toList());
+        Stream<Cluster.Seed> seeds = Stream.concat(settings.control().cluster().seeds().stream(), Stream.of(self));
+        cluster.put("seeds", seeds.distinct().map(Object::toString).toList());
         String text = TextPatch.apply(file, Map.of(SETTINGS, before), Map.of(SETTINGS, Map.of("cluster", cluster)));
-        return own(text);
+        return without(text, true, SharedText::isCommon);
     }
 }

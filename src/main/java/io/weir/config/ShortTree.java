@@ -18,14 +18,10 @@ final class ShortTree {
     private static final int EQUAL_WEIGHT = 100;
     private static final Map<String, Object> PROXY = ConfigTree.of(ConfigParts.proxy(
             Map.of("name", "p", "listen", Map.of("port", 1), "default-target", "192.0.2.1:1"), Settings.DEFAULT));
+    private static final Object PROTOCOLS = map(PROXY.get("listen")).getOrDefault("protocols", "");
     private static final Map<String, Object> SETTINGS = SettingsKeys.STRUCTURE.write(Settings.DEFAULT);
-    private static final Map<String, Object> WITHIN_PROXY = Map.of(
-            "session-persistence",
-            false,
-            "dns-refresh-seconds",
-            30,
-            "protocols",
-            map(PROXY.get("listen")).getOrDefault("protocols", ""));
+    private static final Map<String, Object> WITHIN_PROXY =
+            Map.of("session-persistence", false, "dns-refresh-seconds", 30, "protocols", PROTOCOLS);
 
     private ShortTree() {}
 
@@ -63,14 +59,13 @@ final class ShortTree {
     /** Removes the entries that equal their defaults. Numbers are compared as text, because their types may differ. */
     static Map<String, Object> without(Map<String, Object> tree, Map<String, Object> defaults) {
         Map<String, Object> rest = new LinkedHashMap<>(tree);
-        rest.entrySet()
-                .removeIf(entry -> defaults.containsKey(entry.getKey())
-                        && (entry.getValue().equals(defaults.get(entry.getKey()))
-                                || entry.getValue() instanceof Number
-                                        && entry.getValue()
-                                                .toString()
-                                                .equals(String.valueOf(defaults.get(entry.getKey())))));
+        rest.entrySet().removeIf(entry -> isSame(entry.getValue(), defaults.get(entry.getKey())));
         return rest;
+    }
+
+    private static boolean isSame(Object value, @Nullable Object other) {
+        return other != null
+                && (value instanceof Number ? value.toString().equals(other.toString()) : value.equals(other));
     }
 
     /** Casts a value to a map. Returns an empty map if the value is not a map. */

@@ -100,12 +100,8 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                     .map(line -> parse(line.group().stripLeading()))
                     .forEach(list -> lists.put(list.file(), list));
         } catch (IllegalArgumentException malformed) {
-            throw new ConfigException(
-                    name,
-                    List.of(new ConfigError(
-                            "",
-                            0,
-                            "a line ';; weir-list' is damaged or from a newer version: remove it, or upgrade weir")));
+            String message = "a line ';; weir-list' is damaged or from a newer version: remove it, or upgrade weir";
+            throw new ConfigException(name, List.of(new ConfigError("", 0, message)));
         }
         return lists;
     }
@@ -165,16 +161,10 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     }
 
     private String line() {
-        return START
-                + String.join(
-                        " ",
-                        URLEncoder.encode(file.toString(), StandardCharsets.UTF_8)
-                                .replace("%2F", "/"),
-                        URLEncoder.encode(node, StandardCharsets.UTF_8),
-                        String.valueOf(readAt),
-                        HexFormat.of().toHexDigits(checksum),
-                        data)
-                + "\n";
+        String path = URLEncoder.encode(file.toString(), StandardCharsets.UTF_8).replace("%2F", "/");
+        String reader = URLEncoder.encode(node, StandardCharsets.UTF_8);
+        String digits = HexFormat.of().toHexDigits(checksum);
+        return START + String.join(" ", path, reader, String.valueOf(readAt), digits, data) + "\n";
     }
 
     /** Returns the :allow and :deny lists that were loaded from files, keyed by file name. */

@@ -71,10 +71,7 @@ public final class TargetFile {
                 .orElseGet(() -> Path.of(location).toAbsolutePath());
     }
 
-    /**
-     * Returns the error message for a target that cannot be resolved to any address. {@code host} identifies the
-     * target: it is a host name, an SRV name or a file of targets.
-     */
+    /** Returns the error message for a host name, SRV name or file of targets that yields no address. */
     public static String unresolved(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
@@ -146,7 +143,7 @@ public final class TargetFile {
             throw new InvalidFileException(
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
-        if (endsWithPort && mayBeCut(knownPorts)) {
+        if (endsWithPort && mayBeTruncated(knownPorts)) {
             throw invalid(number, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }
     }
@@ -156,7 +153,7 @@ public final class TargetFile {
      * port 8080, or had it at the previous read. A missing final newline alone does not show truncation, because many
      * programs omit that newline.
      */
-    private boolean mayBeCut(Set<Integer> knownPorts) {
+    private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());
         return Stream.concat(
                         knownPorts.stream(),
@@ -199,10 +196,8 @@ public final class TargetFile {
             } else if (key.equals("labels") && value == JsonToken.START_OBJECT) {
                 weight = readWeight(json);
             } else {
-                require(
-                        key.equals("labels") && value == JsonToken.VALUE_NULL,
-                        json,
-                        "has an unknown key, or a value of the wrong type: " + SHAPE);
+                boolean hasNullLabels = key.equals("labels") && value == JsonToken.VALUE_NULL;
+                require(hasNullLabels, json, "has an unknown key, or a value of the wrong type: " + SHAPE);
             }
         }
         require(hasTargets, json, "ends an object without \"targets\": " + SHAPE);
@@ -218,10 +213,8 @@ public final class TargetFile {
             json.nextToken();
             if (isWeight) {
                 String text = json.getText().strip();
-                require(
-                        text.matches("[0-9]{1,5}(\\.0+)?") && Double.parseDouble(text) <= Target.MAX_WEIGHT,
-                        json,
-                        "has an invalid weight: write a whole number from 0 to " + Target.MAX_WEIGHT);
+                boolean isValid = text.matches("[0-9]{1,5}(\\.0+)?") && Double.parseDouble(text) <= Target.MAX_WEIGHT;
+                require(isValid, json, "has an invalid weight: write a whole number from 0 to " + Target.MAX_WEIGHT);
                 weight = (int) Double.parseDouble(text);
             }
             json.skipChildren();
@@ -236,7 +229,7 @@ public final class TargetFile {
         Destination destination;
         try {
             destination = destination(entry);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException malformed) {
             throw invalid(
                     line, "has an invalid target: write 10.0.0.1:8080, [2001:db8::1]:8080 or db.example.com:5432");
         }

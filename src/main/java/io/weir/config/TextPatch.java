@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +49,8 @@ final class TextPatch {
     String result() {
         StringBuilder result = new StringBuilder();
         int copied = 0;
-        for (Edit edit :
-                edits.stream().sorted(Comparator.comparing(Edit::start)).toList()) {
+        edits.sort(Comparator.comparing(Edit::start));
+        for (Edit edit : edits) {
             result.append(text, copied, Math.max(copied, edit.start())).append(edit.text());
             copied = Math.max(copied, edit.end());
         }
@@ -72,23 +71,20 @@ final class TextPatch {
     }
 
     private void changeMap(Span span, Map<String, Object> before, Map<String, Object> after) {
-        Stream.concat(before.keySet().stream(), after.keySet().stream())
-                .distinct()
-                .forEach(key -> {
-                    Optional<Integer> place =
-                            span.find(key).or(() -> key.equals("targets") ? span.find("target") : Optional.empty());
-                    Object value = after.get(key);
-                    if (place.isPresent() && value != null) {
-                        change(span.items().get(place.get() + 1), key, before.get(key), value);
-                    } else if (place.isPresent()) {
-                        remove(
-                                span.items().get(place.get()),
-                                span.items().get(place.get() + 1).end());
-                    } else if (value != null && !value.equals(before.get(key))) {
-                        String head = ":" + key + " ";
-                        append(span, head + ConfigText.indented(written(value), span.column() + 1 + head.length()));
-                    }
-                });
+        List<Span> items = span.items();
+        for (String key : Changes.allKeys(before, after)) {
+            Optional<Integer> place =
+                    span.find(key).or(() -> key.equals("targets") ? span.find("target") : Optional.empty());
+            Object value = after.get(key);
+            if (place.isPresent() && value != null) {
+                change(items.get(place.get() + 1), key, before.get(key), value);
+            } else if (place.isPresent()) {
+                remove(items.get(place.get()), items.get(place.get() + 1).end());
+            } else if (value != null && !value.equals(before.get(key))) {
+                String head = ":" + key + " ";
+                append(span, head + ConfigText.indented(written(value), span.column() + 1 + head.length()));
+            }
+        }
     }
 
     private void changeList(Span span, List<?> before, List<?> after) {
@@ -128,10 +124,8 @@ final class TextPatch {
     }
 
     private void replace(Span span, Object value) {
-        edits.add(new Edit(
-                span.start(),
-                span.end(),
-                comments(span, span.end()) + ConfigText.indented(written(value), span.column())));
+        String replacement = comments(span, span.end()) + ConfigText.indented(written(value), span.column());
+        edits.add(new Edit(span.start(), span.end(), replacement));
     }
 
     private void remove(Span first, int end) {
@@ -154,15 +148,15 @@ final class TextPatch {
     void cut(Span map, int key) {
         int previous = key == 0 ? map.start() + 1 : map.items().get(key - 1).end();
         String gap = text.substring(previous, map.items().get(key).start());
-        String ofPrevious = gap.lines()
+        String trailingComment = gap.lines()
                 .findFirst()
                 .filter(line -> key > 0 && line.contains(";"))
                 .map(line -> line + "\n")
                 .orElse("");
         int end = map.items().get(key + 1).end();
         boolean wouldJoin =
-                ofPrevious.isEmpty() && !Character.isWhitespace(text.charAt(end)) && text.charAt(end) != '}';
-        edits.add(new Edit(previous, end, wouldJoin ? " " : ofPrevious));
+                trailingComment.isEmpty() && !Character.isWhitespace(text.charAt(end)) && text.charAt(end) != '}';
+        edits.add(new Edit(previous, end, wouldJoin ? " " : trailingComment));
     }
 
     private void append(Span span, String item) {
@@ -170,14 +164,14 @@ final class TextPatch {
         int last = span.items().isEmpty()
                 ? span.start() + 1
                 : span.items().getLast().end();
-        boolean isTall = text.substring(span.start(), bracket).contains("\n")
+        boolean isMultiLine = text.substring(span.start(), bracket).contains("\n")
                 || item.contains("\n")
                 || span.column() + bracket - span.start() + item.length() > 120;
-        boolean isApart =
+        boolean isSeparated =
                 (span.items().isEmpty() || text.substring(last, bracket).contains("\n"))
                         && edits.stream().noneMatch(edit -> edit.start() == bracket);
-        edits.add(new Edit(
-                bracket, bracket, (isApart ? "" : isTall ? "\n" + " ".repeat(span.column() + 1) : " ") + item));
+        String separator = isMultiLine ? "\n" + " ".repeat(span.column() + 1) : " ";
+        edits.add(new Edit(bracket, bracket, isSeparated ? item : separator + item));
     }
 
     private String comments(Span first, int end) {

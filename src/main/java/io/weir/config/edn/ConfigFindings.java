@@ -12,7 +12,17 @@ public final class ConfigFindings {
     private static final int MAX_ERRORS = 1000;
 
     private final List<ConfigFinding> errors = new ArrayList<>();
+    private final Lines lines;
     private int omitted;
+
+    public ConfigFindings(Lines lines) {
+        this.lines = lines;
+    }
+
+    /** Adds an error at the line of the value that has this path. */
+    public void add(String path, String message) {
+        add(path, lines.of(path), message);
+    }
 
     public void add(String path, int line, String message) {
         add(new ConfigFinding(path, line, message));

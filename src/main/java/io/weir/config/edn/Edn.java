@@ -64,5 +64,9 @@ public sealed interface Edn {
     record Entry(Edn key, Edn value) {}
 
     /** Valid EDN that no configuration uses: sets, lists, tagged literals, symbols, characters, and numbers beyond 64 bits. */
-    record Foreign(String description, int line) implements Edn {}
+    record Foreign(String description, int line, boolean isMultiLineString) implements Edn {
+        public Foreign(String description, int line) {
+            this(description, line, false);
+        }
+    }
 }

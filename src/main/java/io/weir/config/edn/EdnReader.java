@@ -76,21 +76,23 @@ public final class EdnReader {
     private record End(Token token, int line) implements Form {}
 
     private Edn document() {
-        Edn document = switch (form(0)) {
-            case Value value -> value.edn();
-            case End(Token token, int line)
-            when token == Token.END_OF_INPUT ->
-                throw new SyntaxException(line, "the file is empty; a configuration is a map {:proxies […]}");
-            case End end -> throw unopened(end);
-        };
+        Edn document = topLevelValue()
+                .orElseThrow(() ->
+                        new SyntaxException(text.line(), "the file is empty; a configuration is a map {:proxies […]}"));
+        Optional<Edn> extra = topLevelValue();
+        if (extra.isPresent()) {
+            String found = "found " + extra.get().description() + " after the end of the configuration";
+            throw new SyntaxException(extra.get().line(), found + "; a file holds one map");
+        }
+        return document;
+    }
+
+    /** Reads the next value outside all brackets; empty at the end of the text. */
+    private Optional<Edn> topLevelValue() {
         return switch (form(0)) {
-            case Value value ->
-                throw new SyntaxException(
-                        value.edn().line(),
-                        "found " + value.edn().description()
-                                + " after the end of the configuration; a file holds one map");
-            case End(Token token, int line) when token == Token.END_OF_INPUT -> document;
-            case End end -> throw unopened(end);
+            case Value value -> Optional.of(value.edn());
+            case End end when end.token() == Token.END_OF_INPUT -> Optional.empty();
+            case End end -> throw new SyntaxException(end.line(), "found " + bracket(end) + " that closes nothing");
         };
     }
 
@@ -148,7 +150,7 @@ public final class EdnReader {
 
     private Edn atom(Object token, int line, int depth) {
         return switch (token) {
-            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line);
+            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line, true);
             case String value -> new Edn.Text(value, line);
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);
@@ -172,10 +174,8 @@ public final class EdnReader {
     private static String nameOf(Keyword keyword, int line) {
         String name = keyword.toString().substring(1);
         if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {
-            throw new SyntaxException(
-                    line,
-                    "a keyword has no name, or '" + Excerpt.of(name)
-                            + "' is none: keys are written without quotes, as in :port 80");
+            String problem = "a keyword has no name, or '" + Excerpt.of(name) + "' is none";
+            throw new SyntaxException(line, problem + ": keys are written without quotes, as in :port 80");
         }
         return name;
     }
@@ -194,27 +194,19 @@ public final class EdnReader {
                     && !items.isEmpty()
                     && items.getLast() instanceof Edn.Word word
                     && Secrets.COMMANDS.endsWith("." + word.name());
-            switch (isCommands ? commands(depth + 1) : form(depth + 1)) {
-                case Value value -> {
-                    if (open == '{' && value.edn() instanceof Edn.Whole) {
-                        Optional<String> number = text.numberWithCommas();
-                        if (number.isPresent()) {
-                            throw new SyntaxException(line, withoutCommas(number.get()));
-                        }
-                    }
-                    items.add(value.edn());
-                }
-                case End end
-                when end.token() == close -> {
+            Form form = isCommands ? commands(depth + 1) : form(depth + 1);
+            if (form instanceof End end) {
+                if (end.token() == close) {
                     return items;
                 }
-                case End end
-                when end.token() == Token.END_OF_INPUT ->
-                    throw new SyntaxException(end.line(), "the file ends inside the " + open + " of line " + line);
-                case End end ->
-                    throw new SyntaxException(
-                            end.line(), "found " + bracket(end) + " inside the " + open + " of line " + line);
+                String found = end.token() == Token.END_OF_INPUT ? "the file ends" : "found " + bracket(end);
+                throw new SyntaxException(end.line(), found + " inside the " + open + " of line " + line);
             }
+            Edn item = ((Value) form).edn();
+            if (open == '{' && item instanceof Edn.Whole) {
+                refuseCommas(line);
+            }
+            items.add(item);
         }
     }
 
@@ -224,11 +216,9 @@ public final class EdnReader {
             Edn last = items.getLast();
             boolean mayBeSecret = last instanceof Edn.Text
                     && items.stream().anyMatch(item -> item instanceof Edn.Word word && Secrets.isKey(word.name()));
+            String item = (mayBeSecret ? "a string" : last.description()) + " on line " + last.line();
             throw new SyntaxException(
-                    line,
-                    "a map needs pairs of key and value; its last item, "
-                            + (mayBeSecret ? "a string" : last.description()) + " on line "
-                            + last.line() + ", has no value");
+                    line, "a map needs pairs of key and value; its last item, " + item + ", has no value");
         }
         Edn.Entry[] entries = new Edn.Entry[items.size() / 2];
         for (int i = 0; i < entries.length; i++) {
@@ -246,10 +236,6 @@ public final class EdnReader {
                     invalid.line(),
                     "check the quotes and brackets of :commands; write it as {\"name\" [\"/path/program\" \"argument\"]}");
         }
-    }
-
-    private static SyntaxException unopened(End end) {
-        return new SyntaxException(end.line(), "found " + bracket(end) + " that closes nothing");
     }
 
     private static String bracket(End end) {
@@ -270,8 +256,6 @@ public final class EdnReader {
                 refuseMisread(line);
             }
             return token;
-        } catch (EdnText.TooLongException refused) {
-            throw new SyntaxException(line, String.valueOf(refused.getMessage()));
         } catch (EdnException | NumberFormatException | ArithmeticException | AssertionError refused) {
             throw new SyntaxException(line, explanation(refused));
         }
@@ -280,13 +264,17 @@ public final class EdnReader {
     /** Refuses numbers with a leading zero or a thousands separator, which EDN would silently misread. */
     private void refuseMisread(int line) {
         SyntaxHints.leadingZero(text.token()).ifPresent(advice -> {
-            throw new SyntaxException(
-                    line, text.numberWithCommas().map(EdnReader::withoutCommas).orElse(advice));
+            refuseCommas(line);
+            throw new SyntaxException(line, advice);
         });
     }
 
-    private static String withoutCommas(String number) {
-        return "a number has no commas: write " + number.replace(",", "");
+    private void refuseCommas(int line) {
+        Optional<String> number = text.numberWithCommas();
+        if (number.isPresent()) {
+            throw new SyntaxException(
+                    line, "a number has no commas: write " + number.get().replace(",", ""));
+        }
     }
 
     private String explanation(Throwable refused) {

@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import us.bpsm.edn.EdnSyntaxException;
 import us.bpsm.edn.parser.Parseable;
 import us.bpsm.edn.util.CharClassify;
 
@@ -34,18 +33,10 @@ final class EdnText implements Parseable {
     private int position;
     private int line = 1;
     private int tokenStart;
+    private int tokenLine;
 
     EdnText(String text) {
         this.text = text;
-    }
-
-    static final class TooLongException extends EdnSyntaxException {
-
-        private static final long serialVersionUID = 1L;
-
-        TooLongException(String message) {
-            super(message);
-        }
     }
 
     boolean isAtEnd() {
@@ -66,6 +57,7 @@ final class EdnText implements Parseable {
             read();
         }
         tokenStart = position;
+        tokenLine = line;
     }
 
     /**
@@ -170,7 +162,6 @@ final class EdnText implements Parseable {
 
     /** If the current token is part of a number with thousands separators, such as 1,000, returns that number. */
     Optional<String> numberWithCommas() {
-
         int start = tokenStart;
         while (start > 0 && tokenStart - start < MAX_WORD && isNumberCharacter(text.charAt(start - 1))) {
             start--;
@@ -183,7 +174,7 @@ final class EdnText implements Parseable {
     }
 
     private static boolean isNumberCharacter(char character) {
-        return character == ',' || character >= '0' && character <= '9';
+        return character == ',' || CharClassify.isDigit(character);
     }
 
     int line() {
@@ -197,7 +188,8 @@ final class EdnText implements Parseable {
             return END_OF_INPUT;
         }
         if (position - tokenStart > MAX_TOKEN) {
-            throw new TooLongException("a word or string is longer than " + MAX_TOKEN + " characters");
+            throw new EdnReader.SyntaxException(
+                    tokenLine, "a word or string is longer than " + MAX_TOKEN + " characters");
         }
         if (endsLine(position)) {
             line++;
@@ -214,9 +206,7 @@ final class EdnText implements Parseable {
     }
 
     @Override
-    public void close() {
-        // nothing to close
-    }
+    public void close() {}
 
     private static boolean isLineEnd(char character) {
         return character == '\n' || character == '\r';

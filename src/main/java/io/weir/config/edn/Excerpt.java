@@ -23,21 +23,17 @@ public final class Excerpt {
 
     private static String of(String text, int length) {
         StringBuilder shown = new StringBuilder();
-        text.codePoints().limit(length).forEach(character -> append(shown, character));
+        text.codePoints().limit(length).forEach(character -> shown.append(printable(character)));
         return text.codePointCount(0, text.length()) > length ? shown + "…" : shown.toString();
     }
 
-    private static void append(StringBuilder shown, int character) {
+    private static String printable(int character) {
         int type = Character.getType(character);
         boolean invisible = type == Character.CONTROL
                 || type == Character.FORMAT
                 || type == Character.SURROGATE
                 || type == Character.LINE_SEPARATOR
                 || type == Character.PARAGRAPH_SEPARATOR;
-        if (invisible) {
-            shown.append(String.format("\\u%04x", character));
-        } else {
-            shown.appendCodePoint(character);
-        }
+        return invisible ? String.format("\\u%04x", character) : Character.toString(character);
     }
 }

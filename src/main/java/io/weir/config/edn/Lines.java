@@ -15,10 +15,7 @@ public record Lines(Edn document) {
     /** One step of a path: a key, or an index in brackets. */
     private static final Pattern STEP = Pattern.compile("\\.?([^.\\[\\]]+)|\\[([0-9]+)]");
 
-    /**
-     * The line of the value at a path. For a missing value, returns the line of the nearest enclosing map or vector.
-     * Returns 0 if there is no file.
-     */
+    /** The line of the value at a path or, if it is missing, of the nearest enclosing value; 0 without a file. */
     public int of(String path) {
         return find(path, true).line();
     }
@@ -28,9 +25,14 @@ public record Lines(Edn document) {
         return find(path, false);
     }
 
+    /** Whether the file has a value other than nil at a path. */
+    public boolean has(String path) {
+        return !(at(path) instanceof Edn.Nil);
+    }
+
     /** Returns the path of a route's targets. The key is {@code target} or {@code targets}, whichever the file uses. */
     public String groupOf(String route) {
-        return Paths.key(route, at(Paths.key(route, "target")) instanceof Edn.Nil ? "targets" : "target");
+        return Paths.key(route, has(route + ".target") ? "target" : "targets");
     }
 
     private Edn find(String path, boolean orNearest) {
@@ -60,7 +62,7 @@ public record Lines(Edn document) {
     /** Returns the line number of the first string that spans several lines. */
     public static Optional<Integer> openString(Edn document) {
         return switch (document) {
-            case Edn.Foreign(String what, int line) when what.equals(SyntaxHints.OPEN_STRING) -> Optional.of(line);
+            case Edn.Foreign foreign when foreign.isMultiLineString() -> Optional.of(foreign.line());
             case Edn.Vector vector -> openString(vector.items().stream());
             case Edn.Table table ->
                 openString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));

@@ -14,14 +14,13 @@ public final class SyntaxHints {
     /** The error for a string that spans lines. EDN allows such strings, but the cause is usually a missing quote. */
     static final String OPEN_STRING = "a string that does not end on its line";
 
-    private static final String CURLY_QUOTES = "“”„‟«»″‶＂";
-    private static final String CURLY_APOSTROPHES = "‘’‚‛′‵`";
+    private static final String CURLY_QUOTES = "“”„‟«»″‶＂‘’‚‛′‵`";
 
     /** A regex that matches a common mistake, and the advice for it. The advice may refer to the first group as $1. */
-    private record Form(Pattern pattern, String advice) {
+    private record Mistake(Pattern pattern, String advice) {
 
-        static Form of(String expression, String advice) {
-            return new Form(Pattern.compile(expression), advice);
+        static Mistake of(String expression, String advice) {
+            return new Mistake(Pattern.compile(expression), advice);
         }
 
         Optional<String> explain(String word) {
@@ -30,17 +29,17 @@ public final class SyntaxHints {
         }
     }
 
-    private static final List<Form> FORMS = List.of(
-            Form.of("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
-            Form.of("'([^']*)'?", "a string has double quotes: write \"$1\""),
-            Form.of("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
-            Form.of("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
-            Form.of("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
-            Form.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
-            Form.of(
+    private static final List<Mistake> MISTAKES = List.of(
+            Mistake.of("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
+            Mistake.of("'([^']*)'?", "a string has double quotes: write \"$1\""),
+            Mistake.of("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
+            Mistake.of("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
+            Mistake.of("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
+            Mistake.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
+            Mistake.of(
                     "([0-9]+(?:\\.[0-9]+)?)[A-Za-zµ]+",
                     "a number has no unit: write $1, in the unit that the key names"),
-            Form.of(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
+            Mistake.of(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
 
     private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]([0-9A-Fa-f]{1,15})");
     private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
@@ -60,8 +59,8 @@ public final class SyntaxHints {
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
-                .or(() -> FORMS.stream()
-                        .flatMap(form -> form.explain(word).stream())
+                .or(() -> MISTAKES.stream()
+                        .flatMap(mistake -> mistake.explain(word).stream())
                         .findFirst()
                         .map(Excerpt::message));
     }
@@ -103,16 +102,15 @@ public final class SyntaxHints {
     private static Optional<String> character(int character) {
         String shown = Character.toString(character);
         String name = " (" + String.format("U+%04X", character) + ")";
-        if (CURLY_QUOTES.contains(shown) || CURLY_APOSTROPHES.contains(shown)) {
+        if (CURLY_QUOTES.contains(shown)) {
             return Optional.of("found the quote " + shown + name + ": write straight quotes, as in \"web\"");
         }
         if (character == 0xa0 || character == 0x202f) {
             return Optional.of("found a non-breaking space" + name + ": replace it with a space");
         }
         if (Character.isSpaceChar(character)) {
-            return Optional.of("found the character "
-                    + String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT) + name
-                    + ": replace it with a space");
+            String unicodeName = String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT);
+            return Optional.of("found the character " + unicodeName + name + ": replace it with a space");
         }
         if (Character.getType(character) == Character.FORMAT) {
             return Optional.of("found an invisible character" + name + ": delete it");
@@ -126,10 +124,8 @@ public final class SyntaxHints {
     public static Optional<ConfigFinding> otherFormat(String text) {
         Matcher color = COLOR_CODE.matcher(text);
         if (color.find()) {
-            return Optional.of(new ConfigFinding(
-                    "",
-                    lineAt(text, color.start()),
-                    "found a terminal's color code (ESC [ … m): save the text without colors"));
+            String message = "found a terminal's color code (ESC [ … m): save the text without colors";
+            return Optional.of(new ConfigFinding("", lineAt(text, color.start()), message));
         }
         Matcher json = JSON.matcher(text);
         if (json.lookingAt()) {
@@ -152,10 +148,7 @@ public final class SyntaxHints {
     }
 
     private static ConfigFinding formatError(int line, String format, String example) {
-        return new ConfigFinding(
-                "",
-                line,
-                "this looks like " + format + "; the configuration is EDN: write {:name \"web\" :port 80} where "
-                        + format + " has " + example);
+        String advice = "write {:name \"web\" :port 80} where " + format + " has " + example;
+        return new ConfigFinding("", line, "this looks like " + format + "; the configuration is EDN: " + advice);
     }
 }

@@ -17,6 +17,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Collectors;
 
@@ -25,8 +26,6 @@ import java.util.stream.Collectors;
  * {@code :type} does not inherit these keys from the default check.
  */
 final class CheckOptionKeys {
-    private static final Set<Type> DIALOGUES = EnumSet.of(Type.TCP, Type.TLS, Type.UDP);
-    private static final Set<Type> HTTP = EnumSet.of(Type.HTTP, Type.HTTPS);
 
     private static final Kind<Payload> SEND = payload(List.of(Form.HEX), "write a string or {:hex \"0a 0b\"}");
     private static final Kind<Payload> EXPECT =
@@ -57,9 +56,7 @@ final class CheckOptionKeys {
 
     static CheckOptions read(Keys<CheckOptions> keys, Type type) {
         CheckOptions base = keys.defaults().filter(_ -> !keys.has("type")).orElse(CheckOptions.NONE);
-        Step single = step(keys.part(options -> options.steps().size() == 1
-                ? options.steps().getFirst()
-                : new Step(Optional.empty(), Optional.empty())));
+        Step single = step(keys.part(CheckOptionKeys::singleStep));
         Optional<List<Step>> steps = keys.key(
                         "steps", "send/expect sequence, such as `[{:expect \"220\"} {:send \"QUIT\\r\\n\"}]`")
                 .maybe(STEPS, "none", options -> Optional.of(options.steps()).filter(all -> all.size() > 1));
@@ -68,12 +65,12 @@ final class CheckOptionKeys {
             keys.refuse("steps", "found :send or :expect too; write them as one of the steps");
         }
         CheckOptions options = new CheckOptions(
-                hasSingle ? List.of(over(single, base)) : steps.orElse(base.steps()),
+                hasSingle ? List.of(withDefaults(single, singleStep(base))) : steps.orElse(base.steps()),
                 keys.key("method", "HTTP request method")
                         .maybe(METHOD, "`\"GET\"`", CheckOptions::method)
                         .or(base::method),
                 keys.key("headers", "map of HTTP request headers")
-                        .maybe(HEADERS, "none", all -> CommonKinds.some(all.headers()))
+                        .maybe(HEADERS, "none", all -> CommonKinds.nonEmpty(all.headers()))
                         .orElse(base.headers()),
                 keys.key("query", "name that the DNS server must resolve")
                         .maybe(QUERY, "none", CheckOptions::query)
@@ -91,24 +88,22 @@ final class CheckOptionKeys {
         return options;
     }
 
-    private static Step over(Step own, CheckOptions base) {
-        Optional<Step> inherited =
-                base.steps().stream().findFirst().filter(_ -> base.steps().size() == 1);
-        return new Step(
-                own.send().or(() -> inherited.flatMap(Step::send)),
-                own.expect().or(() -> inherited.flatMap(Step::expect)));
+    private static Step singleStep(CheckOptions options) {
+        return options.steps().size() == 1 ? options.steps().getFirst() : new Step(Optional.empty(), Optional.empty());
+    }
+
+    private static Step withDefaults(Step own, Step base) {
+        return new Step(own.send().or(base::send), own.expect().or(base::expect));
     }
 
     private static void refuseKeysOfOtherTypes(Keys<CheckOptions> keys, Type type, CheckOptions options) {
-        Set<Type> expecting = EnumSet.copyOf(DIALOGUES);
-        expecting.addAll(HTTP);
-        only(keys, type, DIALOGUES, "send", "steps");
-        only(keys, type, expecting, "expect");
-        only(keys, type, HTTP, "method", "headers");
-        only(keys, type, EnumSet.of(Type.DNS), "query");
-        only(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES), "user");
-        only(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES, Type.REDIS), "role");
-        only(keys, type, EnumSet.of(Type.COMMAND), "command");
+        allowOnlyFor(keys, type, EnumSet.of(Type.TCP, Type.TLS, Type.UDP), "send", "steps");
+        allowOnlyFor(keys, type, EnumSet.of(Type.TCP, Type.TLS, Type.UDP, Type.HTTP, Type.HTTPS), "expect");
+        allowOnlyFor(keys, type, EnumSet.of(Type.HTTP, Type.HTTPS), "method", "headers");
+        allowOnlyFor(keys, type, EnumSet.of(Type.DNS), "query");
+        allowOnlyFor(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES), "user");
+        allowOnlyFor(keys, type, EnumSet.of(Type.MYSQL, Type.POSTGRES, Type.REDIS), "role");
+        allowOnlyFor(keys, type, EnumSet.of(Type.COMMAND), "command");
         if ((type == Type.MYSQL || type == Type.POSTGRES)
                 && options.role().isPresent()
                 && options.user().isEmpty()) {
@@ -116,15 +111,13 @@ final class CheckOptionKeys {
         }
     }
 
-    private static void only(Keys<CheckOptions> keys, Type type, Set<Type> allowedTypes, String... names) {
+    private static void allowOnlyFor(Keys<CheckOptions> keys, Type type, Set<Type> allowedTypes, String... names) {
         for (String name : names) {
             if (keys.has(name) && !allowedTypes.contains(type)) {
+                String types = allowedTypes.stream().map(Keyword::nameOf).collect(Collectors.joining(" or :"));
                 keys.refuse(
                         name,
-                        "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type "
-                                + allowedTypes.stream()
-                                        .map(other -> ":" + Keyword.nameOf(other))
-                                        .collect(Collectors.joining(" or ")));
+                        "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type :" + types);
             }
         }
     }
@@ -138,9 +131,7 @@ final class CheckOptionKeys {
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 
-    /**
-     * Accepts a payload as a plain string, or as a map such as {@code {:hex "0a"}} in one of the given {@code forms}.
-     */
+    /** Accepts a payload as a string, or as a map such as {@code {:hex "0a"}} in one of the {@code forms}. */
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();
@@ -157,16 +148,13 @@ final class CheckOptionKeys {
     }
 
     private static Kind<Payload> text(Form form, String allowed) {
-        return Kind.parsed(
-                text -> {
-                    try {
-                        return new Payload(form, text);
-                    } catch (PatternSyntaxException invalid) {
-                        throw new IllegalArgumentException(
-                                "invalid regular expression: " + invalid.getDescription(), invalid);
-                    }
-                },
-                Payload::text,
-                allowed);
+        Function<String, Payload> parser = text -> {
+            try {
+                return new Payload(form, text);
+            } catch (PatternSyntaxException invalid) {
+                throw new IllegalArgumentException("invalid regular expression: " + invalid.getDescription(), invalid);
+            }
+        };
+        return Kind.parsed(parser, Payload::text, allowed);
     }
 }

@@ -14,6 +14,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Proxy;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -27,7 +28,9 @@ public final class ClusterKeys {
     private static Optional<Cluster> read(Keys<Cluster> keys) {
         Keys<Cluster> atStart = keys.restart(Restart.YES);
         String seed = "a seed is host:port, [v6]:port for IPv6";
-        boolean enabled = atStart.key("enabled", "join a cluster").optional(Kind.flag(), Cluster::enabled);
+        Kind<List<Seed>> seeds = Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed);
+        Kind<IpAddress> advertised = Kind.hostAddress("peers connect to the address of this one");
+        boolean enabled = atStart.key("enabled", "join a cluster").flag(Cluster::enabled);
         Optional<String> id = atStart.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);
         Optional<IpAddress> bind = atStart.key("bind-address", "local address for cluster traffic, or `:auto`")
@@ -35,38 +38,32 @@ public final class ClusterKeys {
                         Kind.orAuto(Kind.address()),
                         cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));
         Cluster read = new Cluster(
-                        enabled,
-                        id,
-                        Cluster.DEFAULT.bindAddress(),
-                        atStart.key("bind-port", "TCP port for cluster traffic")
-                                .optional(Kind.port(), Cluster::bindPort),
-                        atStart.key("advertise-address", "address that peers connect to")
-                                .maybe(
-                                        Kind.hostAddress("peers connect to the address of this one"),
-                                        "the bind address",
-                                        Cluster::advertiseAddress),
-                        keys.key("seeds", "peers to contact when joining: `[\"host:port\" …]`")
-                                .optional(
-                                        Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
-                                        Cluster::seeds),
-                        gossip(atStart.part(Cluster::gossip)),
-                        detection(atStart.part(Cluster::detection)),
-                        sync(keys.part(Cluster::sync)),
-                        // Turning encryption on or off needs a restart, as a live change would split the cluster.
-                        keys.restart(Restart.OF_FIRST_AND_LAST)
-                                .key("keyring-file", "file with the keys that encrypt cluster traffic")
-                                .maybe(Kind.path(), "none", Cluster::keyringFile),
-                        atStart.key("insecure", "allow running without a keyring, so that anyone can join")
-                                .optional(Kind.flag(), Cluster::insecure))
-                .withBindAddress(bind);
+                enabled,
+                id,
+                Cluster.DEFAULT.bindAddress(),
+                atStart.key("bind-port", "TCP port for cluster traffic").optional(Kind.PORT, Cluster::bindPort),
+                atStart.key("advertise-address", "address that peers connect to")
+                        .maybe(advertised, "the bind address", Cluster::advertiseAddress),
+                keys.key("seeds", "peers to contact when joining: `[\"host:port\" …]`")
+                        .optional(seeds, Cluster::seeds),
+                gossip(atStart.part(Cluster::gossip)),
+                detection(atStart.part(Cluster::detection)),
+                sync(keys.part(Cluster::sync)),
+                // Turning encryption on or off needs a restart, as a live change would split the cluster.
+                keys.restart(Restart.IF_ADDED_OR_REMOVED)
+                        .key("keyring-file", "file with the keys that encrypt cluster traffic")
+                        .maybe(Kind.path(), "none", Cluster::keyringFile),
+                atStart.key("insecure", "allow running without a keyring, so that anyone can join")
+                        .flag(Cluster::insecure));
+        read = read.withBindAddress(bind);
         return Optional.of(
                 requireForwardSecrecy(keys, read.keyringFile().isPresent()) ? read.withForwardSecrecy() : read);
     }
 
     private static boolean requireForwardSecrecy(Keys<Cluster> keys, boolean hasKeyring) {
         String name = "require-forward-secrecy";
-        boolean required = keys.key(name, "reject peers that lack forward secrecy")
-                .optional(Kind.flag(), Cluster::requireForwardSecrecy);
+        boolean required =
+                keys.key(name, "reject peers that lack forward secrecy").flag(Cluster::requireForwardSecrecy);
         if (required && !hasKeyring) {
             keys.refuse(name, "needs a :keyring-file: without keys, nothing between the nodes is encrypted");
         }
@@ -109,15 +106,14 @@ public final class ClusterKeys {
     }
 
     private static Sync sync(Keys<Sync> keys) {
-        boolean health = keys.key("sync-health", "share health check results").optional(Kind.flag(), Sync::health);
+        boolean health = keys.key("sync-health", "share health check results").flag(Sync::health);
         return new Sync(
                 health,
-                keys.key("sync-circuit-breaker", "share circuit breaker states")
-                        .optional(Kind.flag(), Sync::circuitBreaker),
-                keys.key("sync-drain", "share target drains with peers").optional(Kind.flag(), Sync::drain),
+                keys.key("sync-circuit-breaker", "share circuit breaker states").flag(Sync::circuitBreaker),
+                keys.key("sync-drain", "share target drains with peers").flag(Sync::drain),
                 keys.restart(Restart.YES)
                         .key("sync-conntrack", "replicate connections")
-                        .optional(Kind.flag(), Sync::conntrack),
+                        .flag(Sync::conntrack),
                 checkers(keys, health));
     }
 

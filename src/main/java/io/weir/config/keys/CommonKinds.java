@@ -21,17 +21,14 @@ final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
     static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
-    static final Kind<Boolean> FLAG = Kind.flag();
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
     static final String RANGES_HINT = "write a vector of ports and ranges such as [443 \"10000-10100\"]";
 
-    static final Kind<Integer> PORT = Kind.port();
-
     /** Parses a single port, which is a number, or a range, which is a string such as "10000-10100". */
     static final Kind<PortRange> PORT_RANGE = Kind.of(CommonKinds::range, CommonKinds::write, () -> {
         Map<String, Object> text = JsonSchema.type("string", "pattern", "^[0-9]+-[0-9]+$");
-        return Map.of("oneOf", List.of(PORT.schema(), text));
+        return Map.of("oneOf", List.of(Kind.PORT.schema(), text));
     });
 
     /** Parses a vector of ports and port ranges that do not overlap. */
@@ -40,13 +37,13 @@ final class CommonKinds {
     private CommonKinds() {}
 
     /** Returns the list only if it has elements, so that a key with an empty list is omitted from the output. */
-    static <T> Optional<List<T>> some(List<T> list) {
+    static <T> Optional<List<T>> nonEmpty(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }
 
     private static Optional<PortRange> range(Value value) {
         if (!(value.edn() instanceof Edn.Text(String text, int _)) || !isRange(value)) {
-            return PORT.read(value).map(PortRange::of);
+            return Kind.PORT.read(value).map(PortRange::of);
         }
         try {
             return Optional.of(PortRange.parse(text));
@@ -66,14 +63,14 @@ final class CommonKinds {
     private static Kind<List<PortRange>> disjointRanges() {
         Reader<List<PortRange>> reader = value -> {
             DisjointPorts<PortRange> seen = new DisjointPorts<>();
-            return Kind.vectorOf(PORT_RANGE.checked((item, found) -> apart(item, found, seen)), RANGES_HINT)
+            return Kind.vectorOf(PORT_RANGE.checked((item, found) -> refuseOverlap(item, found, seen)), RANGES_HINT)
                     .read(value);
         };
         Kind<List<PortRange>> any = Kind.vectorOf(PORT_RANGE, RANGES_HINT);
         return Kind.of(reader, any::write, any::schema);
     }
 
-    private static Optional<PortRange> apart(Value item, PortRange found, DisjointPorts<PortRange> seen) {
+    private static Optional<PortRange> refuseOverlap(Value item, PortRange found, DisjointPorts<PortRange> seen) {
         Optional<PortRange> other = seen.add(found, found);
         return other.isPresent()
                 ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")

@@ -19,7 +19,6 @@ import io.weir.model.ControlPlane.Metrics;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /** Declares the keys of the small maps in {@code :settings}, such as {@code :load-balancing}. */
@@ -32,21 +31,12 @@ public final class ControlKeys {
                     keys.key("algorithm", "default algorithm for all proxies")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
                     keys.key("weighted", "whether `:least-connections` takes weights into account")
-                            .optional(Kind.flag(), LoadBalancing::weighted),
+                            .flag(LoadBalancing::weighted),
                     keys.key("update-interval-ms", "accepted, but has no effect")
                             .optional(Kind.millis(100, 60_000), LoadBalancing::updateInterval))));
 
-    public static final Structure<Rate> RATE = Structure.<Rate>of(
-                    "write a map such as {:requests-per-sec 100 :burst 200}", keys -> {
-                        Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
-                        var perSecond = keys.key("requests-per-sec", "average rate of new connections")
-                                .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
-                        var burst = keys.key("burst", "maximum burst of new connections")
-                                .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
-                        var count = keys.key("count", "count all connection attempts, or only completed TCP handshakes")
-                                .optional(Kind.oneOf(Rate.Count.class), Rate.Count.ATTEMPTS, Rate::count);
-                        return perSecond.flatMap(steady -> burst.map(atOnce -> new Rate(steady, atOnce, count)));
-                    })
+    public static final Structure<Rate> RATE = Structure.of(
+                    "write a map such as {:requests-per-sec 100 :burst 200}", ControlKeys::rate)
             .named("Rate");
 
     public static final Structure<RateLimits> RATE_LIMITS = Structure.of(
@@ -63,27 +53,28 @@ public final class ControlKeys {
             "write a map such as {:enabled true}",
             Metrics.DEFAULT,
             keys -> Optional.of(new Metrics(
-                    keys.key("enabled", "serve Prometheus metrics").optional(Kind.flag(), Metrics::enabled),
+                    keys.key("enabled", "serve Prometheus metrics").flag(Metrics::enabled),
                     keys.key("bind", "listen address").optional(Kind.address(), Metrics::bind),
-                    keys.key("port", "TCP port").optional(Kind.port(), Metrics::port),
+                    keys.key("port", "TCP port").optional(Kind.PORT, Metrics::port),
                     keys.key("path", "URL path").optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
 
     static final Structure<Bgp> BGP = Structure.of(
             "write a map such as {:enabled true}",
             Bgp.DEFAULT,
             keys -> Optional.of(new Bgp(
-                    keys.key("enabled", "announce the VIPs through BIRD").optional(Kind.flag(), Bgp::enabled),
+                    keys.key("enabled", "announce the VIPs through BIRD").flag(Bgp::enabled),
                     keys.key("route-table", "kernel routing table from which BIRD imports the VIPs")
                             .optional(Kind.whole("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
                     keys.key("control-socket", "BIRD's control socket")
                             .optional(
-                                    Kind.wholePath("write the absolute path of BIRD's socket"), Bgp::controlSocket))));
+                                    Kind.absolutePath("write the absolute path of BIRD's socket"),
+                                    Bgp::controlSocket))));
 
     static final Structure<AccessLog> ACCESS_LOG = Structure.of(
             "write a map such as {:enabled true}",
             AccessLog.DEFAULT,
             keys -> Optional.of(new AccessLog(
-                    keys.key("enabled", "log each finished connection").optional(Kind.flag(), AccessLog::enabled),
+                    keys.key("enabled", "log each finished connection").flag(AccessLog::enabled),
                     keys.key("format", "log format").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
                     keys.key("path", "log file").optional(Kind.path(), AccessLog::path),
                     keys.key("max-file-size-mb", "size in MiB at which the file is rotated")
@@ -112,13 +103,24 @@ public final class ControlKeys {
 
     private ControlKeys() {}
 
+    private static Optional<Rate> rate(Keys<Rate> keys) {
+        Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
+        var perSecond = keys.key("requests-per-sec", "average rate of new connections")
+                .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
+        var burst = keys.key("burst", "maximum burst of new connections")
+                .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
+        var count = keys.key("count", "count all connection attempts, or only completed TCP handshakes")
+                .optional(Kind.oneOf(Rate.Count.class), Rate.Count.ATTEMPTS, Rate::count);
+        return perSecond.flatMap(steady -> burst.map(atOnce -> new Rate(steady, atOnce, count)));
+    }
+
     private static Optional<CircuitBreaker> circuitBreaker(Keys<CircuitBreaker> keys) {
         Kind<Integer> errors = Kind.whole("error thresholds are", 1, SettingLimits.MAX_CIRCUIT_ERRORS);
         Kind<Integer> requests = Kind.whole("requests here are", 1, 1_000_000);
         Kind<Duration> resetTimeout = Kind.millis(100, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         Kind<Duration> window = Kind.millis(SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         return Optional.of(new CircuitBreaker(
-                keys.key("enabled", "enable the circuit breaker").optional(Kind.flag(), CircuitBreaker::enabled),
+                keys.key("enabled", "enable the circuit breaker").flag(CircuitBreaker::enabled),
                 keys.key("error-threshold", "errors needed within `:window-size-ms` to open the circuit")
                         .optional(errors, CircuitBreaker::errorThreshold),
                 keys.key("error-rate-threshold", "minimum error rate to open the circuit")
@@ -151,24 +153,26 @@ public final class ControlKeys {
         // Changing the address or port needs a restart, because it would disconnect the callers. API keys and
         // certificates can change at any time.
         Keys<AdminApi> listener = keys.restart(Restart.YES);
+        Kind<String> origin =
+                Kind.text("(\\*|https?://\\S+)", "write an origin such as \"https://example.com\", or \"*\"");
+        int minLength = AdminApi.MIN_KEY_LENGTH;
         AdminApi read = new AdminApi(
-                listener.key("enabled", "serve the admin API and the dashboard")
-                        .optional(Kind.flag(), AdminApi::enabled),
+                listener.key("enabled", "serve the admin API and the dashboard").flag(AdminApi::enabled),
                 listener.key("bind", "listen address; a non-loopback address requires an API key")
                         .optional(Kind.address(), AdminApi::bind),
-                listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
-                keys.key(
-                                "api-key",
-                                "the API key that callers must send, at least " + AdminApi.MIN_KEY_LENGTH
-                                        + " characters")
-                        .maybe(Kind.secret("an api-key", AdminApi.MIN_KEY_LENGTH), "none", AdminApi::apiKey),
+                listener.key("port", "TCP port").optional(Kind.PORT, AdminApi::port),
+                keys.key("api-key", "the API key that callers must send, at least " + minLength + " characters")
+                        .maybe(Kind.secret("an api-key", minLength), "none", AdminApi::apiKey),
                 keys.key("api-key-file", "file that contains the API key")
                         .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
                 keys.key("read-only-key-file", "file that contains a read-only API key")
                         .maybe(Kind.path(), "none", AdminApi::readOnlyKeyFile),
                 listener.key("tls", "").maybe(TLS, "no TLS", AdminApi::tls),
                 keys.key("allowed-origins", "origins allowed by CORS, such as `[\"https://example.com\"]` or `[\"*\"]`")
-                        .maybe(origins(), "same origin only", AdminApi::allowedOrigins));
+                        .maybe(
+                                Kind.vectorOf(origin, "write a vector of origins"),
+                                "same origin only",
+                                AdminApi::allowedOrigins));
         if (keys.has("api-key") && keys.has("api-key-file")) {
             keys.refuse("api-key", "found :api-key-file too; write one of them");
         }
@@ -179,11 +183,5 @@ public final class ControlKeys {
                             + " address is allowed");
         }
         return Optional.of(read);
-    }
-
-    private static Kind<List<String>> origins() {
-        return Kind.vectorOf(
-                Kind.text("(\\*|https?://\\S+)", "write an origin such as \"https://example.com\", or \"*\""),
-                "write a vector of origins");
     }
 }

@@ -51,16 +51,14 @@ public final class GroupKind implements Kind<Group> {
 
     @Override
     public Optional<Group> read(Value value) {
-        if (!(value.edn() instanceof Edn.Vector)) {
+        if (!(value.edn() instanceof Edn.Vector vector)) {
             return build(List.of(value));
         }
-        return value.items(TargetKeys.ALLOWED).flatMap(items -> {
-            if (items.isEmpty() || items.size() > Group.MAX_TARGETS) {
-                return value.refuse(
-                        "found " + items.size() + " targets; a group has 1 to " + Group.MAX_TARGETS + " targets");
-            }
-            return build(items);
-        });
+        int count = vector.items().size();
+        if (count == 0 || count > Group.MAX_TARGETS) {
+            return value.refuse("found " + count + " targets; a group has 1 to " + Group.MAX_TARGETS + " targets");
+        }
+        return value.items(TargetKeys.ALLOWED).flatMap(this::build);
     }
 
     @Override
@@ -84,11 +82,8 @@ public final class GroupKind implements Kind<Group> {
         Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
         Map<String, Object> several =
                 JsonSchema.type("array", "items", one, "minItems", 1, "maxItems", Group.MAX_TARGETS);
-        return JsonSchema.inOrder(
-                "oneOf",
-                List.of(one, several),
-                "description",
-                "One target or several, each as an object or as a string such as 10.0.0.1:8080");
+        String description = "One target or several, each as an object or as a string such as 10.0.0.1:8080";
+        return JsonSchema.inOrder("oneOf", List.of(one, several), "description", description);
     }
 
     private Optional<Group> build(List<Value> values) {
@@ -151,9 +146,8 @@ public final class GroupKind implements Kind<Group> {
             Optional<?> identity = naming.apply(draft);
             Draft earlier = identity.isPresent() ? seen.putIfAbsent(identity.get(), draft) : null;
             if (earlier != null) {
-                draft.keys()
-                        .refuse(identity.get() + " is in this group twice, first "
-                                + earlier.keys().place());
+                String first = earlier.keys().place();
+                draft.keys().refuse(identity.get() + " is in this group twice, first " + first);
             }
         }
     }

@@ -30,17 +30,15 @@ public final class HealthCheckKeys {
 
     private static Optional<HealthCheck> read(Keys<HealthCheck> keys) {
         Kind<Integer> thresholds = Kind.whole("thresholds are", 1, HealthCheck.MAX_THRESHOLD);
+        var interval = Kind.millis(HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
+        var timeout = Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
+        Kind<String> host = Kind.parsed(HostName::requireHeader, "write the Host header as a string");
         HealthCheck check = new HealthCheck(
                 keys.key("type", "type of check").optional(TYPE, HealthCheck::type),
                 keys.key("path", "HTTP request path").optional(PATH, HealthCheck::path),
-                keys.key("interval-ms", "time between checks")
-                        .optional(
-                                Kind.millis(HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS),
-                                HealthCheck::interval),
+                keys.key("interval-ms", "time between checks").optional(interval, HealthCheck::interval),
                 keys.key("timeout-ms", "timeout of one check; it may exceed the interval")
-                        .optional(
-                                Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS),
-                                HealthCheck::timeout),
+                        .optional(timeout, HealthCheck::timeout),
                 keys.key("healthy-threshold", "consecutive successes that make a target healthy")
                         .optional(thresholds, HealthCheck::healthyThreshold),
                 keys.key("unhealthy-threshold", "consecutive failures that make a target unhealthy")
@@ -48,19 +46,14 @@ public final class HealthCheckKeys {
                 keys.key("expected-codes", "accepted HTTP status codes, such as `[\"200-399\" 401]`")
                         .optional(codes(), HealthCheck::expectedCodes),
                 keys.key("host", "HTTP Host header and TLS server name")
-                        .inherited(
-                                Kind.parsed(HostName::requireHeader, "write the Host header as a string"),
-                                "the target's `:host` or address",
-                                HealthCheck::host),
-                keys.key("port", "port to check").inherited(Kind.port(), "the target's port", HealthCheck::port),
-                keys.key("verify-tls", "verify the target's certificate")
-                        .optional(Kind.flag(), HealthCheck::verifyTls));
+                        .inherited(host, "the target's `:host` or address", HealthCheck::host),
+                keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
+                keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // A check's PROXY header has the same version as the header that the proxy sends. If the proxy sends no header,
-        // the check's header has version 1.
+        // A check uses the proxy's PROXY protocol version, or version 1 if the proxy sends no header.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
-                        Kind.flag(),
+                        Kind.FLAG,
                         "same as the proxy, but `false` if the check connects to a separate port",
                         HealthCheck::proxyProtocol)
                 .or(() -> keys.defaults().flatMap(HealthCheck::proxyProtocol)));
@@ -96,10 +89,7 @@ public final class HealthCheckKeys {
                 .filter(codes -> !codes.isEmpty());
     }
 
-    /**
-     * Groups consecutive HTTP status codes into ranges for output. Short runs stay as single codes, because earlier
-     * Weir versions cannot parse ranges. This keeps a typical list of codes readable by those versions.
-     */
+    /** Groups consecutive codes for output. Short runs stay single codes, as earlier versions cannot parse ranges. */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();
         for (int first = 0; first < codes.size(); first += ranges.getLast().size()) {

@@ -12,7 +12,6 @@ import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -23,10 +22,7 @@ public final class ListenKeys {
     private static final String INTERFACES_HINT = "write a vector of interface names, at least one";
     private static final String PROTOCOLS_HINT = "write a vector of :tcp and :udp, at least one";
 
-    /**
-     * A list of distinct interface names. As in the kernel's dev_valid_name, a name has no slash, colon or blank, and
-     * is not "." or "..".
-     */
+    /** Distinct interface names, which follow the rules of the kernel's dev_valid_name. */
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
@@ -52,13 +48,12 @@ public final class ListenKeys {
 
     private static final Set<Protocol> ALL_PROTOCOLS = Set.of(Protocol.values());
 
-    public static final Structure<Listen> STRUCTURE = Structure.of(ALLOWED, ListenKeys::read)
-            .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));
+    public static final Structure<Listen> STRUCTURE =
+            Structure.of(ALLOWED, ListenKeys::read).named("Listen", JsonSchema.exactlyOneOf(List.of("port", "ports")));
 
     /**
-     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The real limit is
-     * {@link Listen#MAX_LISTENERS}. The engine enforces that limit, because only the engine knows which interfaces
-     * exist.
+     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The engine enforces
+     * the real limit, {@link Listen#MAX_LISTENERS}, because only the engine knows which interfaces exist.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -75,7 +70,7 @@ public final class ListenKeys {
                 .maybe(
                         AT_LEAST_ONE,
                         "interfaces in the VIP's subnet (if there are none, all interfaces with an IP address)",
-                        listen -> CommonKinds.some(listen.interfaces()));
+                        listen -> CommonKinds.nonEmpty(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
         Optional<List<Protocol>> protocols = keys.key("protocols", "transport protocols to accept")
@@ -83,18 +78,15 @@ public final class ListenKeys {
                         PROTOCOLS,
                         "`[:tcp :udp]`",
                         listen -> Optional.of(List.copyOf(EnumSet.copyOf(listen.protocols()))));
-        if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
+        if (ports.isEmpty()
+                || (keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // The address, interface or protocol is invalid, so skip the whole listener. If the default were used
-            // instead, the listener would match too much traffic, and false conflicts could be reported.
+            // Skip a listener with an invalid value. A default would match too much, and cause false conflicts.
             return Optional.empty();
         }
-        if (ports.isEmpty()) {
-            return Optional.empty();
-        }
-        Set<Protocol> taken = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);
-        Listen anywhere = new Listen(interfaces.orElse(List.of()), ports.get(), Optional.empty(), taken);
+        Set<Protocol> accepted = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);
+        Listen anywhere = new Listen(interfaces.orElse(List.of()), ports.get(), Optional.empty(), accepted);
         Listen listen = addresses.isPresent() ? anywhere.withAddresses(addresses.get()) : anywhere;
         return listen.listeners() > MAX_LISTENERS ? keys.refuse(tooMany(listen.listeners())) : Optional.of(listen);
     }
@@ -123,9 +115,7 @@ public final class ListenKeys {
                 .maybe(
                         CommonKinds.PORT_RANGE,
                         "required unless `:ports` is set",
-                        listen -> listen.hasPorts()
-                                ? Optional.empty()
-                                : Optional.of(listen.ports().getFirst()));
+                        listen -> Optional.of(listen.ports().getFirst()).filter(_ -> !listen.hasPorts()));
         Optional<List<PortRange>> several = keys.key(
                         "ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
                 .maybe(

@@ -24,7 +24,7 @@ final class OptionKeys {
     }
 
     boolean flag(String name, String meaning, ProxyOption<Boolean> option) {
-        return optional(name, meaning, CommonKinds.FLAG, option);
+        return optional(name, meaning, Kind.FLAG, option);
     }
 
     <E extends Enum<E>> E oneOf(String name, String meaning, ProxyOption<E> option) {
@@ -38,19 +38,13 @@ final class OptionKeys {
         if (keys.skipIfMissing(name)) {
             return fallback;
         }
-        Object written = kind.write(fallback);
-        String otherwise = written instanceof Keyword word
-                ? "`:" + word.name() + "`"
-                : written instanceof Boolean ? "`" + written + "`" : written.toString();
+        String otherwise = switch (kind.write(fallback)) {
+            case Keyword word -> "`:" + word.name() + "`";
+            case Boolean flag -> "`" + flag + "`";
+            case Object other -> other.toString();
+        };
         return set(
-                option,
-                keys.key(name, meaning)
-                        .maybe(kind, otherwise, proxy -> unlessDefault(proxy.option(option), fallback))
-                        .orElse(fallback));
-    }
-
-    private static <T> Optional<T> unlessDefault(T value, T fallback) {
-        return value.equals(fallback) ? Optional.empty() : Optional.of(value);
+                option, keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
     }
 
     /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */

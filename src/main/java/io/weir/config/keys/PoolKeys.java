@@ -29,16 +29,12 @@ public final class PoolKeys {
                     keys.key("group", "proxies with the same group name send a client to the same server")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
-    /**
-     * The value of {@code :session-persistence}. If it is {@code true}, a hash selects each client's target. If it is a
-     * map, a table stores each client's target.
-     */
-    record Persistence(boolean isComputed, Optional<StoredPersistence> stored) {
+    /** The value of :session-persistence: {@code true} selects a client's target by hash, and a map stores it. */
+    record Persistence(boolean isHashed, Optional<StoredPersistence> stored) {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 
         static final Kind<Persistence> KIND = Kind.orMap(
-                Kind.flag(STORED.allowed())
-                        .as(flag -> new Persistence(flag, Optional.empty()), Persistence::isComputed),
+                Kind.flag(STORED.allowed()).as(flag -> new Persistence(flag, Optional.empty()), Persistence::isHashed),
                 STORED.as(
                         stored -> new Persistence(false, Optional.of(stored)),
                         both -> both.stored().orElseThrow()),

@@ -37,29 +37,21 @@ public final class PrefixFiles {
     private static final String ALLOWED =
             "write a vector of prefixes such as [\"10.0.0.0/8\"], or {:file \"/etc/weir/clients.txt\"}";
 
+    private static final Kind<Path> PATH = Kind.absolutePath("write the absolute path of the file");
+    private static final Kind<String> CHECKSUM = Kind.text("[0-9a-f]{16}", "leave it out");
     private static final Kind<Prefixes> LISTED = Kind.vectorOf(
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}, which names a file of prefixes. When Weir prints a configuration, it adds the
-     * file's {@code :checksum} next to {@code :file}. If the file was edited, a reload sees a new checksum and reports
-     * a change.
-     *
-     * <p>Weir never reads a file for an admin API request. A request may name only a file that a running proxy has
-     * already loaded.
+     * Parses {@code {:file "path"}}. A printed configuration also has the file's {@code :checksum}, so that a reload
+     * reports an edited file as a change. An admin API request may name only a file that a running proxy has loaded.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
-        Optional<Path> file = keys.key("file", "")
-                .required(
-                        Kind.wholePath("write the absolute path of the file"),
-                        ALLOWED,
-                        list -> list.file().orElseThrow());
+        Optional<Path> file =
+                keys.key("file", "").required(PATH, ALLOWED, list -> list.file().orElseThrow());
         Optional<String> checksum = keys.key("checksum", "")
-                .maybe(
-                        Kind.text("[0-9a-f]{16}", "leave it out"),
-                        "none",
-                        list -> Optional.of(HexFormat.of().toHexDigits(list.checksum())));
+                .maybe(CHECKSUM, "none", list -> Optional.of(HexFormat.of().toHexDigits(list.checksum())));
         return file.map(path -> Prefixes.unread(
                 path, checksum.map(HexFormat::fromHexDigitsToLong).orElse(0L)));
     });
@@ -125,18 +117,18 @@ public final class PrefixFiles {
             number++;
             int comment = line.replace(';', '#').indexOf('#');
             String prefix = (comment < 0 ? line : line.substring(0, comment)).strip();
+            if (prefix.isEmpty()) {
+                continue;
+            }
             try {
-                if (!prefix.isEmpty()
-                        && comment >= 0
+                if (comment >= 0
                         && SECOND_PREFIX.matcher(line.substring(comment)).matches()) {
                     throw new IllegalArgumentException("a second prefix would count as a comment");
                 }
-                if (!prefix.isEmpty()) {
-                    prefixes.add(Cidr.parse(prefix));
-                }
-            } catch (IllegalArgumentException none) {
+                prefixes.add(Cidr.parse(prefix));
+            } catch (IllegalArgumentException invalid) {
                 throw new IllegalArgumentException(
-                        "line " + number + " is no prefix; write one in each line, such as 10.0.0.0/8", none);
+                        "line " + number + " is no prefix; write one in each line, such as 10.0.0.0/8", invalid);
             }
             if (prefixes.size() > Prefixes.MAX) {
                 throw new IllegalArgumentException("it has more than " + Prefixes.MAX + " prefixes");

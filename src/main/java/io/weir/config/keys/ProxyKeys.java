@@ -55,10 +55,7 @@ public final class ProxyKeys {
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        /**
-         * @param listener the proxy's ports, if it listens on several. Targets may then omit :port. Pass an empty list
-         *     for a proxy with a single port, whose targets must have a :port
-         */
+        /** See {@link GroupKind#GroupKind} for the parameters. */
         Targets(HealthCheck healthDefaults, List<PortRange> listener) {
             group = new GroupKind(healthDefaults, listener);
             sourceRoutes =
@@ -86,24 +83,21 @@ public final class ProxyKeys {
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
         options.flag("local-clients", "also serve clients that run on this host", ProxyOption.LOCAL_CLIENTS);
-        Targets kinds = targets(
-                listen,
-                options.maybe(
-                        "health-check",
-                        "a HEALTH-CHECK map, which turns on checks for this proxy",
-                        HealthCheckKeys.STRUCTURE.over(healthDefaults),
-                        "no checks, unless `:health-check-enabled` is set",
-                        ProxyOption.HEALTH_CHECK));
+        Optional<HealthCheck> check = options.maybe(
+                "health-check",
+                "a HEALTH-CHECK map, which turns on checks for this proxy",
+                HealthCheckKeys.STRUCTURE.over(healthDefaults),
+                "no checks, unless `:health-check-enabled` is set",
+                ProxyOption.HEALTH_CHECK);
+        Targets kinds = targets(listen, check);
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
                         "source-routes",
                         "vector of SOURCE-ROUTE maps, which choose targets by client address; the longest prefix wins")
-                .maybe(kinds.sourceRoutes, "none", proxy -> CommonKinds.some(proxy.sourceRoutes()))
-                .orElse(List.of());
+                .omitDefault(kinds.sourceRoutes, List.of(), "none", Proxy::sourceRoutes);
         List<SniRoute> byName = keys.key("sni-routes", "vector of SNI-ROUTE")
-                .maybe(kinds.sniRoutes, "none", proxy -> CommonKinds.some(proxy.sniRoutes()))
-                .orElse(List.of());
+                .omitDefault(kinds.sniRoutes, List.of(), "none", Proxy::sniRoutes);
         options.maybe(
                 "hello-timeout-ms",
                 "how long SNI routing waits for the TLS ClientHello",
@@ -128,22 +122,15 @@ public final class ProxyKeys {
         perDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
         PoolKeys.read(options);
         keys.close();
-        boolean tcp = listen.map(all -> all.protocols().contains(Protocol.TCP)).orElse(true);
-        if (!tcp && !byName.isEmpty()) {
+        if (lacks(listen, Protocol.TCP) && !byName.isEmpty()) {
             keys.refuse("sni-routes", "this proxy does not listen on TCP, which SNI routes need");
         }
         if (name.isEmpty() || listen.isEmpty() || defaultGroup.isEmpty()) {
             return Optional.empty();
         }
+        boolean isHashed = persistence.isHashed();
         Proxy proxy = options.applied(new Proxy(
-                name.get(),
-                listen.get(),
-                defaultGroup.get(),
-                bySource,
-                byName,
-                persistence.isComputed(),
-                breaker,
-                whenNoTarget));
+                name.get(), listen.get(), defaultGroup.get(), bySource, byName, isHashed, breaker, whenNoTarget));
         checkSourceFamily(keys, proxy);
         return Optional.of(proxy);
     }
@@ -159,7 +146,7 @@ public final class ProxyKeys {
         Optional<Boolean> crossFamily = options.maybe(
                 "cross-family",
                 "translate between IPv4 and IPv6 in `:full-nat` mode",
-                CommonKinds.FLAG,
+                Kind.FLAG,
                 "automatic",
                 ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
@@ -181,13 +168,12 @@ public final class ProxyKeys {
                 "encapsulation",
                 "tunnel type in `:dsr` mode; `:none` forwards by MAC address",
                 ProxyOption.ENCAPSULATION);
-        options.optional("gue-port", "the targets' UDP port for `:gue`", CommonKinds.PORT, ProxyOption.GUE_PORT);
+        options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.PORT, ProxyOption.GUE_PORT);
         options.oneOf(
                 "announce",
                 "announce the VIP over BGP always, or only while a target is healthy",
                 ProxyOption.ANNOUNCE);
-        if (header.isPresent()
-                && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
+        if (header.isPresent() && lacks(listen, Protocol.TCP)) {
             keys.refuse(
                     "proxy-protocol", "this proxy does not listen on TCP, and datagrams get no header: leave it out");
         }
@@ -198,7 +184,7 @@ public final class ProxyKeys {
         if (!options.flag("per-datagram", "balance each UDP datagram separately", ProxyOption.PER_DATAGRAM)) {
             return;
         }
-        if (listen.filter(all -> !all.protocols().contains(Protocol.UDP)).isPresent()) {
+        if (lacks(listen, Protocol.UDP)) {
             keys.refuse("per-datagram", "this proxy does not listen on UDP: add :udp to :protocols, or leave it out");
         } else if (isPersistent) {
             keys.refuse(
@@ -206,29 +192,30 @@ public final class ProxyKeys {
         }
     }
 
-    /**
-     * Refuses a list of source addresses if none of them has the VIPs' address family. No connection could use them.
-     */
+    /** Whether the listener is valid, but does not accept a protocol. */
+    private static boolean lacks(Optional<Listen> listen, Protocol protocol) {
+        return listen.isPresent() && !listen.get().protocols().contains(protocol);
+    }
+
+    /** Refuses source addresses that no connection could use, because none has the VIPs' address family. */
     private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
-        if (sources.isEmpty()) {
+        if (sources.isEmpty() || proxy.crossesFamilies()) {
             return;
         }
-        proxy.listen()
-                .family()
-                .filter(family ->
-                        !proxy.crossesFamilies() && sources.stream().noneMatch(source -> source.family() == family))
-                .ifPresent(_ -> keys.refuse(
-                        "source-addresses",
-                        "none of them has the family of the VIP "
-                                + proxy.listen().address().orElseThrow() + ": write one that has, or :auto"));
+        Optional<IpAddress.Family> family = proxy.listen().family();
+        if (family.isPresent() && sources.stream().noneMatch(source -> source.family() == family.get())) {
+            String problem = "none of them has the family of the VIP "
+                    + proxy.listen().address().orElseThrow();
+            keys.refuse("source-addresses", problem + ": write one that has, or :auto");
+        }
     }
 
     private static Kind<List<IpAddress>> sourceAddresses() {
         Kind<Optional<List<IpAddress>>> listed = Kind.orAuto(Kind.atLeastOne(
                 Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), ADDRESSES_HINT),
                 ADDRESSES_HINT));
-        return listed.as(some -> some.orElse(List.of()), CommonKinds::some)
+        return listed.as(some -> some.orElse(List.of()), CommonKinds::nonEmpty)
                 .checked((value, addresses) -> value.attempt(
                         () -> Settings.DEFAULT.withSourceAddresses(addresses).sourceAddresses()));
     }

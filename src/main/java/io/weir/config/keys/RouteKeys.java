@@ -10,6 +10,7 @@ import io.weir.model.Group;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -22,7 +23,7 @@ public final class RouteKeys {
     public static final Kind<Source> SOURCE = Kind.parsed(RouteKeys::source, Source::text, SOURCE_HINT);
     public static final Kind<String> HOSTNAME = Kind.parsed(SniRoute::normalised, HOSTNAME_HINT);
 
-    private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
+    private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
     /** For serializing source routes and generating their JSON schema. Parsing uses {@link #ofSources} instead. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
@@ -32,31 +33,28 @@ public final class RouteKeys {
     private RouteKeys() {}
 
     public static Structure<SourceRoute> ofSources(Kind<Group> group) {
-        return Structure.<SourceRoute>of("a source route is a map with :source and :target", keys -> {
-                    Optional<Source> source = keys.key(
-                                    "source",
-                                    "client prefix, address or host name; names are resolved when the file is loaded")
-                            .required(SOURCE, SOURCE_HINT, SourceRoute::source);
-                    Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
-                    boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
-                    return source.isEmpty() || targets.isEmpty()
-                            ? Optional.empty()
-                            : Optional.of(new SourceRoute(source.get(), targets.get(), persistent));
-                })
-                .named("SourceRoute", TARGETS_ONCE);
+        Structure<SourceRoute> structure = Structure.of("a source route is a map with :source and :target", keys -> {
+            Optional<Source> source = keys.key(
+                            "source", "client prefix, address or host name; names are resolved when the file is loaded")
+                    .required(SOURCE, SOURCE_HINT, SourceRoute::source);
+            Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
+            boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
+            return source.flatMap(from -> targets.map(to -> new SourceRoute(from, to, persistent)));
+        });
+        return structure.named("SourceRoute", TARGETS_ONCE);
     }
 
     public static Structure<SniRoute> ofNames(Kind<Group> group) {
-        return Structure.<SniRoute>of("an SNI route is a map with :sni-hostname and :target", keys -> {
-                    Optional<String> hostname = keys.key(
-                                    "sni-hostname",
-                                    "TLS server name; the wildcard in `*.example.com` matches exactly one label")
-                            .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
-                    Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
-                    boolean persistent = persistence(keys, SniRoute::sessionPersistence);
-                    return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));
-                })
-                .named("SniRoute", TARGETS_ONCE);
+        Structure<SniRoute> structure = Structure.of("an SNI route is a map with :sni-hostname and :target", keys -> {
+            Optional<String> hostname = keys.key(
+                            "sni-hostname",
+                            "TLS server name; the wildcard in `*.example.com` matches exactly one label")
+                    .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
+            Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
+            boolean persistent = persistence(keys, SniRoute::sessionPersistence);
+            return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));
+        });
+        return structure.named("SniRoute", TARGETS_ONCE);
     }
 
     /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
@@ -66,17 +64,15 @@ public final class RouteKeys {
         Optional<Group> several =
                 keys.key("targets", "another spelling of `:target`").maybe(group, "none", value);
         if (keys.has("target") == keys.has("targets")) {
-            return keys.refuse(
-                    keys.has("target")
-                            ? "found both :target and :targets; a route has one of them"
-                            : "found neither :target nor :targets; a route has one of them");
+            String found = keys.has("target") ? "both :target and :targets" : "neither :target nor :targets";
+            return keys.refuse("found " + found + "; a route has one of them");
         }
         return one.isPresent() ? one : several;
     }
 
     private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
         return keys.key("session-persistence", "session persistence for this route's clients")
-                .optional(CommonKinds.FLAG, false, value);
+                .optional(Kind.FLAG, false, value);
     }
 
     /** Parses a prefix or a host name. A bad address such as 10.0.0.300 is reported as an invalid prefix. */

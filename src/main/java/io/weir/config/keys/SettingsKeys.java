@@ -24,13 +24,12 @@ public final class SettingsKeys {
     private static final String PROGRAM_HINT =
             "write the absolute path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
 
-    private static final Kind<Map<String, List<String>>> COMMANDS = Kind.mapOf(
-            Kind.vectorOf(Kind.text("[^\\x00]*", PROGRAM_HINT), PROGRAM_HINT)
-                    .checked((value, words) ->
-                            !words.isEmpty() && words.getFirst().startsWith("/")
-                                    ? Optional.of(words)
-                                    : value.refuse(PROGRAM_HINT)),
-            "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
+    private static final Kind<List<String>> PROGRAM = Kind.vectorOf(Kind.text("[^\\x00]*", PROGRAM_HINT), PROGRAM_HINT)
+            .checked((value, words) -> !words.isEmpty() && words.getFirst().startsWith("/")
+                    ? Optional.of(words)
+                    : value.refuse(PROGRAM_HINT));
+    private static final Kind<Map<String, List<String>>> COMMANDS =
+            Kind.mapOf(PROGRAM, "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
 
     private static final String NETWORKS_HINT = "write a vector of prefixes such as [\"10.9.0.0/28\"]";
 
@@ -39,13 +38,12 @@ public final class SettingsKeys {
             .checked((value, networks) -> value.attempt(
                     () -> Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks()));
 
+    private static final String DESCRIPTION =
+            "The settings of the configuration file; api-key and hash-seed are never shown";
+
     public static final Structure<Settings> STRUCTURE = Structure.of(
                     "settings are a map", Settings.DEFAULT, SettingsKeys::read)
-            .named(
-                    "Settings",
-                    Map.of(
-                            "description",
-                            "The settings of the configuration file; api-key and hash-seed are never shown"));
+            .named("Settings", Map.of("description", DESCRIPTION));
 
     private SettingsKeys() {}
 
@@ -53,7 +51,7 @@ public final class SettingsKeys {
         Keys<Settings> atStart = keys.restart(Restart.YES);
         Settings settings = new Settings(
                 keys.key("stats-enabled", "count packets and bytes per connection, and publish connection events")
-                        .optional(Kind.flag(), Settings::statsEnabled),
+                        .flag(Settings::statsEnabled),
                 timeouts(keys.part(Settings::timeouts)),
                 atStart.key("max-connections", "size of the flow table, which tracks connections")
                         .optional(Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
@@ -64,7 +62,9 @@ public final class SettingsKeys {
                 atStart.key("route-localnet", "allow forwarding to 127.0.0.0/8: `:auto`, `true` or `false`")
                         .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
                 atStart.key("pin-path", "bpffs directory for Weir's BPF maps and links")
-                        .optional(Kind.wholePath("write the absolute path of a directory in bpffs"), Settings::pinPath),
+                        .optional(
+                                Kind.absolutePath("write the absolute path of a directory in bpffs"),
+                                Settings::pinPath),
                 keys.key(
                                 "on-stop",
                                 "when the process stops, `:keep` continues forwarding, and `:detach` removes the data path")
@@ -74,32 +74,26 @@ public final class SettingsKeys {
         return Optional.of(settings.withSourceAddresses(keys.key(
                                 "source-addresses",
                                 "default source addresses for full NAT. This global default does not apply to DSR tunnels")
-                        .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
-                        .orElse(List.of()))
+                        .omitDefault(ProxyKeys.SOURCE_ADDRESSES, List.of(), "`:auto`", Settings::sourceAddresses))
                 .withSourceNetworks(keys.key("source-networks", "source prefixes for full NAT with BGP")
-                        .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
-                        .orElse(List.of()))
+                        .omitDefault(SOURCE_NETWORKS, List.of(), "none", Settings::sourceNetworks))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
                 .withCommands(keys.key(
                                 "commands",
                                 "named programs that Weir may run: `{\"NAME\" [\"/path\" \"argument\"]}`; the API cannot set them")
-                        .maybe(
-                                COMMANDS,
-                                "none",
-                                all -> Optional.of(all.commands()).filter(some -> !some.isEmpty()))
-                        .orElse(Map.of()))
+                        .omitDefault(COMMANDS, Map.of(), "none", Settings::commands))
                 .withAddressHook(
                         keys.key("address-hook", "name of the entry in `:commands` that moves the VIPs in a cloud")
                                 .maybe(CommonKinds.NAME, "none", Settings::addressHook))
                 .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
-                        .optional(Kind.flag(), Settings::revisions)));
+                        .flag(Settings::revisions)));
     }
 
     private static Guards guards(Keys<Guards> keys) {
         Kind<HashSeed> seed = Kind.secret("a hash-seed", HashSeed.SHORTEST).as(HashSeed::new, HashSeed::text);
         return new Guards(
                 keys.key("protect-targets", "drop packets that clients send directly to targets")
-                        .optional(Kind.flag(), Guards::protectTargets),
+                        .flag(Guards::protectTargets),
                 keys.key(
                                 "hash-seed",
                                 "secret that stops clients from predicting their target; use the same value on all nodes")
@@ -119,6 +113,7 @@ public final class SettingsKeys {
     }
 
     private static ControlPlane control(Keys<ControlPlane> keys) {
+        var fifo = Kind.absolutePath("write the absolute path of keepalived's vrrp_notify_fifo");
         return new ControlPlane(
                 health(keys.part(ControlPlane::health)),
                 drains(keys.part(ControlPlane::drains)),
@@ -137,10 +132,7 @@ public final class SettingsKeys {
                 keys.key(
                                 "vrrp-notify-fifo",
                                 "path of keepalived's `vrrp_notify_fifo`, from which Weir reads its VRRP state")
-                        .maybe(
-                                Kind.wholePath("write the absolute path of keepalived's vrrp_notify_fifo"),
-                                "none",
-                                ControlPlane::vrrpNotifyFifo));
+                        .maybe(fifo, "none", ControlPlane::vrrpNotifyFifo));
     }
 
     private static HealthChecks health(Keys<HealthChecks> keys) {
@@ -148,7 +140,7 @@ public final class SettingsKeys {
                 keys.key(
                                 "health-check-enabled",
                                 "give a default health check to every proxy that has no `:health-check`")
-                        .optional(Kind.flag(), HealthChecks::enabled),
+                        .flag(HealthChecks::enabled),
                 keys.key("health-check-defaults", "default HEALTH-CHECK")
                         .optional(HealthCheckKeys.STRUCTURE, HealthChecks::defaults),
                 keys.key(
@@ -159,11 +151,10 @@ public final class SettingsKeys {
     }
 
     private static Drains drains(Keys<Drains> keys) {
+        var timeout = Kind.millis(SettingLimits.MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS);
         return new Drains(
                 keys.key("default-drain-timeout-ms", "how long a drain waits for a target's connections to end")
-                        .optional(
-                                Kind.millis(SettingLimits.MIN_DRAIN_TIMEOUT_MS, Drains.MAX_TIMEOUT_MS),
-                                Drains::timeout),
+                        .optional(timeout, Drains::timeout),
                 keys.key("drain-check-interval-ms", "how often a drain counts the remaining connections")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }

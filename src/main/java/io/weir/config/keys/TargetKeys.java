@@ -68,26 +68,23 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /**
-     * The structure that is used to write a target and to generate its JSON schema. Do not parse with it: only
-     * {@link #read} applies the proxy's defaults.
-     */
+    /** For writing targets and their JSON schema. Parse with {@link #read}, which applies the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
-                    keys -> read(keys, HealthCheckKeys.STRUCTURE, CommonKinds.PORT, false)
+                    keys -> read(keys, HealthCheckKeys.STRUCTURE, Kind.PORT, false)
                             .member())
             .first("ip", "host", "srv", "file")
-            .named(
-                    "Target",
-                    JsonSchema.inOrder(
-                            "oneOf",
-                            DESTINATION_KEYS.stream()
-                                    .map(key -> Map.of("required", List.of(key)))
-                                    .toList(),
-                            "description",
-                            "An address, a DNS name, SRV records or a file of targets; in a group all targets have a weight, or none"));
+            .named("Target", schemaRules());
 
     private TargetKeys() {}
+
+    private static Map<String, Object> schemaRules() {
+        Map<String, Object> rules = JsonSchema.exactlyOneOf(DESTINATION_KEYS);
+        rules.put(
+                "description",
+                "An address, a DNS name, SRV records or a file of targets; in a group all targets have a weight, or none");
+        return rules;
+    }
 
     private static Endpoint address(String text) {
         return AddressText.parse(text, ip -> Endpoint.of(ip, 1), "write it as :host");
@@ -102,18 +99,7 @@ public final class TargetKeys {
 
     /** A target while it is being parsed. A field is empty if its value was invalid. */
     record Draft(
-            Keys<Member> keys,
-            Optional<Destination> destination,
-            Optional<Integer> weight,
-            Optional<HealthCheck> check,
-            TargetOptions options,
-            boolean isOptional) {
-        Optional<Member> member() {
-            return destination.isEmpty() || weight.isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(new Member(new Target(destination.get(), weight.get(), check), options, isOptional));
-        }
-    }
+            Keys<Member> keys, Optional<Destination> destination, TargetOptions options, Optional<Member> member) {}
 
     /** Converts a target in its short form, such as "10.0.0.1:80", to the equivalent map. */
     static Optional<Value> expanded(Value value) {
@@ -127,9 +113,8 @@ public final class TargetKeys {
         }
         String host = parts.group(parts.group("v6") == null ? "host" : "v6");
         List<Edn.Entry> entries = new ArrayList<>();
-        entries.add(new Edn.Entry(
-                new Edn.Word(parts.group("v6") != null || NUMERIC.matcher(host).matches() ? "ip" : "host", line),
-                new Edn.Text(host, line)));
+        String key = parts.group("v6") != null || NUMERIC.matcher(host).matches() ? "ip" : "host";
+        entries.add(new Edn.Entry(new Edn.Word(key, line), new Edn.Text(host, line)));
         if (parts.group("port") != null) {
             entries.add(new Edn.Entry(
                     new Edn.Word("port", line), new Edn.Whole(Long.parseLong(parts.group("port")), line)));
@@ -137,12 +122,7 @@ public final class TargetKeys {
         return Optional.of(value.with(new Edn.Table(entries, line)));
     }
 
-    /**
-     * Parses one target.
-     *
-     * @param ports the parser from {@link #portUnder}
-     * @param mayOmitPort whether the proxy listens on several ports
-     */
+    /** Parses one target. {@code mayOmitPort} is true if the proxy listens on several ports. */
     static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, Kind<Integer> ports, boolean mayOmitPort) {
         Keys<Target> keys = member.part(Member::target);
         Optional<Integer> port = port(keys, ports, mayOmitPort);
@@ -155,19 +135,16 @@ public final class TargetKeys {
         TargetOptions options = options(member.part(Member::options));
         boolean isOptional = member.key(
                         "optional", "accept the configuration even if `:host`, `:srv` or `:file` yields no address")
-                .maybe(CommonKinds.FLAG, "`false`", one -> onlyIfSet(one.isOptional()))
-                .orElse(false);
+                .omitDefault(Kind.FLAG, false, "`false`", Member::isOptional);
         keys.close();
         if (isOptional && keys.has("ip")) {
             keys.refuse("optional", "only a target with a :host, :srv or :file can lack an address; leave it out");
         }
-        return new Draft(
-                member,
-                destination,
-                keys.has("weight") ? weight : Optional.of(EQUAL_WEIGHT),
-                check,
-                options,
-                isOptional);
+        if (destination.isEmpty() || (keys.has("weight") && weight.isEmpty())) {
+            return new Draft(member, destination, options, Optional.empty());
+        }
+        Target parsed = new Target(destination.get(), weight.orElse(EQUAL_WEIGHT), check);
+        return new Draft(member, destination, options, Optional.of(new Member(parsed, options, isOptional)));
     }
 
     private static TargetOptions options(Keys<TargetOptions> keys) {
@@ -175,23 +152,14 @@ public final class TargetKeys {
                 keys.key("name", "name for `weir status` and `weir drain`")
                         .maybe(CommonKinds.NAME, "none", TargetOptions::name),
                 keys.key("backup", "makes this a backup target, see `:min-targets`")
-                        .maybe(CommonKinds.FLAG, "`false`", options -> onlyIfSet(options.backup()))
-                        .orElse(false),
+                        .omitDefault(Kind.FLAG, false, "`false`", TargetOptions::backup),
                 keys.key("max-connections", "the target's connection limit on this node, across all proxies")
-                        .maybe(
-                                CONNECTIONS,
-                                "no limit",
-                                options -> Optional.of(options.maxConnections()).filter(limit -> limit > 0))
-                        .orElse(0));
-    }
-
-    private static Optional<Boolean> onlyIfSet(boolean flag) {
-        return flag ? Optional.of(true) : Optional.empty();
+                        .omitDefault(CONNECTIONS, 0, "no limit", TargetOptions::maxConnections));
     }
 
     /** Returns the parser of a target's port. {@code listener} holds the proxy's ports if it listens on several. */
     static Kind<Integer> portUnder(List<PortRange> listener) {
-        return Kind.of(value -> portOrSame(value, listener), CommonKinds.PORT::write, CommonKinds.PORT::schema);
+        return Kind.of(value -> portOrSame(value, listener), Kind.PORT::write, Kind.PORT::schema);
     }
 
     /** Reads the port. 0 means the port that the client connected to. */
@@ -218,7 +186,7 @@ public final class TargetKeys {
      */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
-            return CommonKinds.PORT.read(value);
+            return Kind.PORT.read(value);
         }
         return CommonKinds.PORT_RANGE
                 .read(value)
@@ -258,12 +226,12 @@ public final class TargetKeys {
                 present.add(key);
             }
         }
-        if (present.size() != 1) {
+        if (present.isEmpty()) {
+            return keys.refuse("found neither :ip nor :host; a target has one of them, or :srv or :file");
+        }
+        if (present.size() > 1) {
             return keys.refuse(
-                    present.isEmpty()
-                            ? "found neither :ip nor :host; a target has one of them, or :srv or :file"
-                            : "found both :" + present.get(0) + " and :" + present.get(1)
-                                    + "; a target has one of them");
+                    "found both :" + present.get(0) + " and :" + present.get(1) + "; a target has one of them");
         }
         if (keys.has("ip") && refresh.isPresent()) {
             keys.refuse("dns-refresh-seconds", "only a target with a :host is resolved");

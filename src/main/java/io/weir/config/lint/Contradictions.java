@@ -29,21 +29,17 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::report);
         PoolRules rules = new PoolRules(settings);
         proxies.forEach((index, proxy) -> rules.violations(proxy)
-                .forEach(found ->
-                        contradictions.refuse(Paths.key(Paths.item("proxies", index), found.key()), found.text())));
-        rules.addressHookError().ifPresent(why -> contradictions.refuse("settings.address-hook", why));
-        contradictions.endpoints(
+                .forEach(found -> findings.add(Paths.key(Paths.item("proxies", index), found.key()), found.text())));
+        rules.addressHookError().ifPresent(error -> findings.add("settings.address-hook", error));
+        contradictions.refuseSharedPort(
                 settings.control().metrics(), settings.control().adminApi());
     }
 
-    private void refuse(String path, String message) {
-        findings.add(path, lines.of(path), message);
-    }
-
-    /** Reports a duplicate, with the path and line of its first occurrence. */
-    private void refuse(String path, String message, String earlier) {
+    /** Reports a key of the map at {@code path} whose value duplicates that in the map at {@code first}. */
+    private void duplicate(String key, String path, String first, String message) {
+        String earlier = Paths.key(first, key);
         int line = lines.of(earlier);
-        refuse(path, message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));
+        findings.add(Paths.key(path, key), message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));
     }
 
     private String path(int proxy) {
@@ -54,30 +50,29 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         String path = path(contradiction.proxy());
         switch (contradiction) {
             case Contradiction.NameTaken taken ->
-                refuse(path + ".name", "the name " + taken.name() + " is taken", path(taken.first()) + ".name");
+                duplicate("name", path, path(taken.first()), "the name " + taken.name() + " is taken");
             case Contradiction.ListenerTaken taken ->
-                refuse(
-                        path + ".listen",
-                        text(taken.listener()) + " is listened on twice",
-                        path(taken.first()) + ".listen");
+                duplicate("listen", path, path(taken.first()), text(taken.listener()) + " is listened on twice");
             case Contradiction.RouteUnreachable route ->
-                refuse(
+                findings.add(
                         sourceRoute(path, route.route()) + ".source",
                         name(route.clients()) + " clients never reach the VIP, which is " + name(route.vip()));
             case Contradiction.SourceTaken taken ->
-                refuse(
-                        sourceRoute(path, taken.route()) + ".source",
-                        "the source " + taken.source().text() + " is routed twice",
-                        sourceRoute(path, taken.first()) + ".source");
+                duplicate(
+                        "source",
+                        sourceRoute(path, taken.route()),
+                        sourceRoute(path, taken.first()),
+                        "the source " + taken.source().text() + " is routed twice");
             case Contradiction.SniNameTaken taken ->
-                refuse(
-                        sniRoute(path, taken.route()) + ".sni-hostname",
-                        "the name " + taken.hostname() + " is routed twice",
-                        sniRoute(path, taken.first()) + ".sni-hostname");
+                duplicate(
+                        "sni-hostname",
+                        sniRoute(path, taken.route()),
+                        sniRoute(path, taken.first()),
+                        "the name " + taken.hostname() + " is routed twice");
             case Contradiction.FamilyUnserved unserved -> unserved(path, unserved.group(), unserved.clients());
-            case Contradiction.LinkLocal target -> refuse(path, target.text());
-            case Contradiction.Loopback target -> refuse(path, target.text());
-            case Contradiction.NoPort target -> refuse(path, target.text());
+            case Contradiction.LinkLocal target -> findings.add(path, target.text());
+            case Contradiction.Loopback target -> findings.add(path, target.text());
+            case Contradiction.NoPort target -> findings.add(path, target.text());
             case Contradiction.WrongSum _, Contradiction.TargetTwice _ -> {
                 // Nothing to report: any sum of weights is allowed, and GroupKind already reports duplicate targets.
             }
@@ -91,7 +86,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
             case GroupPlace.OfSniRoute(int route) -> sniRoute(path, route);
         };
         String whose = group instanceof GroupPlace.OfSourceRoute ? "its clients'" : "the VIP's";
-        refuse(
+        findings.add(
                 place,
                 "none of its targets is " + name(clients) + ", " + whose
                         + " family; add one, or write :mode :full-nat and :cross-family true");
@@ -117,13 +112,15 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         return family == Family.V4 ? "IPv4" : "IPv6";
     }
 
-    private void endpoints(Metrics metrics, AdminApi adminApi) {
+    private void refuseSharedPort(Metrics metrics, AdminApi adminApi) {
         boolean both = metrics.enabled() && adminApi.enabled() && metrics.port() == adminApi.port();
         boolean samePlace = metrics.bind().equals(adminApi.bind())
                 || metrics.bind().isUnspecified()
                 || adminApi.bind().isUnspecified();
         if (both && samePlace) {
-            refuse("settings.admin-api.port", adminApi.port() + " is the port of the metrics too; they need two ports");
+            findings.add(
+                    "settings.admin-api.port",
+                    adminApi.port() + " is the port of the metrics too; they need two ports");
         }
     }
 }

@@ -5,7 +5,6 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.linux.files.FileAccess;
-import io.weir.model.AccessLog;
 import io.weir.model.AdminApi;
 import io.weir.model.Cidr;
 import io.weir.model.Cluster;
@@ -42,38 +41,33 @@ public final class Exposures {
             .toList();
 
     private final Desired desired;
-    private final ControlPlane settings;
     private final Function<Path, FileAccess> access;
-    private final Lines lines;
-    private final ConfigFindings findings = new ConfigFindings();
+    private final ConfigFindings warnings;
 
     private Exposures(Desired desired, Function<Path, FileAccess> access, Lines lines) {
         this.desired = desired;
-        this.settings = desired.settings().control();
         this.access = access;
-        this.lines = lines;
+        this.warnings = new ConfigFindings(lines);
     }
 
-    /**
-     * Returns security warnings for a configuration.
-     *
-     * @param file the configuration file; empty if the configuration was not read from a file
-     * @param access a function that reports what other users of this host may do with a file
-     */
+    /** Returns security warnings. {@code access} reports what other users of this host may do with a file. */
     public static List<ConfigFinding> in(
             Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
         Exposures found = new Exposures(desired, access, lines);
+        ControlPlane control = desired.settings().control();
         file.ifPresent(found::file);
-        found.accessLog(found.settings.accessLog());
-        if (found.settings.adminApi().enabled()) {
-            found.adminApi(found.settings.adminApi(), file);
+        if (control.accessLog().enabled()) {
+            found.warnIfReadable("settings.access-log.path", control.accessLog().path(), "the clients' addresses", "");
         }
-        found.metrics(found.settings.metrics());
+        if (control.adminApi().enabled()) {
+            found.adminApi(control.adminApi(), file);
+        }
+        found.metrics(control.metrics());
         desired.settings()
                 .commands()
                 .forEach((name, words) -> found.warnIfReplaceable("settings.commands", Path.of(words.getFirst())));
-        found.cluster(found.settings.cluster());
-        return found.findings.errors();
+        found.cluster(control.cluster());
+        return found.warnings.errors();
     }
 
     /** Returns a note if the admin API needs no key. That is allowed, but may surprise the operator. */
@@ -90,82 +84,61 @@ public final class Exposures {
         return api.hasKey() || api.readOnlyKeyFile().isPresent();
     }
 
-    private void warn(String path, String message) {
-        findings.add(path, lines.of(path), message);
-    }
-
     private void file(Path config) {
-        access.apply(config)
-                .changeable()
-                .ifPresent(place -> warn(
-                        "",
-                        "every user of this host can change this file, and with it what weir does: chmod o-w "
-                                + place));
-        if (desired.settings().guards().hashSeed().isPresent()
-                && access.apply(config).isReadable()) {
-            warn(
-                    "settings.hash-seed",
-                    "every user of this host can read this seed, and with it choose targets: chmod o= " + config);
+        String problem = "every user of this host can change this file, and with it what weir does";
+        access.apply(config).changeable().ifPresent(place -> warnings.add("", problem + ": chmod o-w " + place));
+        if (desired.settings().guards().hashSeed().isPresent()) {
+            warnIfReadable("settings.hash-seed", config, "this seed, and with it choose targets", "");
         }
     }
 
-    private void accessLog(AccessLog log) {
-        if (log.enabled() && access.apply(log.path()).isReadable()) {
-            warn(
-                    "settings.access-log.path",
-                    "every user of this host can read the clients' addresses: chmod o= " + log.path());
+    private void warnIfReadable(String path, Path file, String content, String alternative) {
+        if (access.apply(file).isReadable()) {
+            warnings.add(path, "every user of this host can read " + content + ": chmod o= " + file + alternative);
         }
     }
 
     private void adminApi(AdminApi api, Optional<Path> file) {
-        String bind = Paths.key(ADMIN, "bind");
         if (!needsKey(api) && api.allowedOrigins().orElse(List.of()).contains("*")) {
-            warn(
-                    Paths.key(ADMIN, "allowed-origins"),
+            warnings.add(
+                    ADMIN + ".allowed-origins",
                     "\"*\" lets every web page that is open in a browser on this host read the configuration and state of"
                             + " this node: name the origins that may, or set an :api-key-file");
         }
         if (!api.bind().isLoopback() && api.tls().isEmpty()) {
-            warn(
-                    bind,
+            warnings.add(
+                    ADMIN + ".bind",
                     "callers of " + api.bind() + " send their key unencrypted: set :tls, or bind to 127.0.0.1 and call"
                             + " through ssh -L");
         }
         if (api.bind().isLoopback() && needsKey(api) && api.tls().isEmpty()) {
             warnIfProxied(api);
         }
-        file.filter(config -> api.apiKey().isPresent() && access.apply(config).isReadable())
-                .ifPresent(config -> warn(
-                        Paths.key(ADMIN, "api-key"),
-                        "every user of this host can read this key: chmod o= " + config
-                                + ", or write the key into an :api-key-file"));
-        api.apiKeyFile().ifPresent(key -> warnIfReplaceable(Paths.key(ADMIN, "api-key-file"), key));
-        api.readOnlyKeyFile().ifPresent(key -> warnIfReplaceable(Paths.key(ADMIN, "read-only-key-file"), key));
+        if (file.isPresent() && api.apiKey().isPresent()) {
+            warnIfReadable(ADMIN + ".api-key", file.get(), "this key", ", or write the key into an :api-key-file");
+        }
+        api.apiKeyFile().ifPresent(key -> warnIfReplaceable(ADMIN + ".api-key-file", key));
+        api.readOnlyKeyFile().ifPresent(key -> warnIfReplaceable(ADMIN + ".read-only-key-file", key));
         api.tls().ifPresent(tls -> {
-            String key = Paths.key(ADMIN, "tls.key");
-            if (access.apply(tls.key()).isReadable()) {
-                warn(key, "every user of this host can read the private key: chmod o= " + tls.key());
-            }
-            warnIfReplaceable(key, tls.key());
-            warnIfReplaceable(Paths.key(ADMIN, "tls.cert"), tls.certificate());
+            warnIfReadable(ADMIN + ".tls.key", tls.key(), "the private key", "");
+            warnIfReplaceable(ADMIN + ".tls.key", tls.key());
+            warnIfReplaceable(ADMIN + ".tls.cert", tls.certificate());
         });
     }
 
     private void warnIfReplaceable(String path, Path file) {
         access.apply(file)
                 .changeable()
-                .ifPresent(place -> warn(path, "every user of this host can replace " + file + ": chmod o-w " + place));
+                .ifPresent(place ->
+                        warnings.add(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /**
-     * Warns if a proxy has the admin API as a target. The proxy's clients can then reach the API, even if the API
-     * listens only on a loopback address.
-     */
+    /** Warns if a proxy has the admin API as a target, which exposes even a loopback address to its clients. */
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
             if (proxy.fixedEndpoints().anyMatch(target -> isAt(api, proxy, target))) {
-                warn(
+                warnings.add(
                         Paths.item("proxies", i),
                         "clients of " + proxy.name() + " reach the admin API, and send their key unencrypted: set :tls"
                                 + " under :admin-api, or take that target out");
@@ -180,10 +153,7 @@ public final class Exposures {
         return isPort && target.address().equals(api.bind());
     }
 
-    /**
-     * Warns about metrics on a public address. A private address is assumed to be reachable only by the monitoring
-     * system.
-     */
+    /** Warns about metrics on a public address. Only the monitoring system is assumed to reach a private address. */
     private void metrics(ControlPlane.Metrics metrics) {
         IpAddress bind = metrics.bind();
         boolean isVip = desired.proxies().stream()
@@ -191,11 +161,10 @@ public final class Exposures {
         if (metrics.enabled()
                 && !bind.isLoopback()
                 && (isVip || PRIVATE.stream().noneMatch(network -> network.contains(bind)))) {
-            warn(
+            warnings.add(
                     "settings.metrics.bind",
                     "everyone who reaches " + bind.beforePort() + ":" + metrics.port()
-                            + " can read the metrics, which name"
-                            + " all targets: bind to an address that only the monitoring reaches");
+                            + " can read the metrics, which name all targets: bind to an address that only the monitoring reaches");
         }
     }
 
@@ -203,12 +172,11 @@ public final class Exposures {
         if (!cluster.enabled()) {
             return;
         }
-        String keyring = "settings.cluster.keyring-file";
-        cluster.keyringFile().ifPresent(file -> warnIfReplaceable(keyring, file));
+        cluster.keyringFile().ifPresent(file -> warnIfReplaceable("settings.cluster.keyring-file", file));
         if (cluster.insecure()
                 && cluster.keyringFile().isEmpty()
                 && !cluster.bindAddress().isLoopback()) {
-            warn(
+            warnings.add(
                     "settings.cluster.insecure",
                     "everyone who reaches " + cluster.bindAddress().beforePort() + ":" + cluster.bindPort()
                             + " can join, see all clients and take targets out of service: write a :keyring-file, the same"

@@ -20,6 +20,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Rules;
+import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import io.weir.model.TargetSource;
@@ -36,10 +37,10 @@ import java.util.stream.Stream;
 public final class IneffectiveSettings {
 
     /** The configuration sections that have no effect without {@code :enabled true}. */
-    private static final List<String> SWITCHED =
+    private static final List<String> OPT_IN_SECTIONS =
             List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
 
-    private static final String NEVER =
+    private static final String NEVER_RUNS =
             " never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
     private static final int NEAR_MISS = 10;
@@ -48,12 +49,15 @@ public final class IneffectiveSettings {
     private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
 
     private final Desired desired;
+    private final Settings settings;
     private final Lines lines;
-    private final ConfigFindings findings = new ConfigFindings();
+    private final ConfigFindings warnings;
 
     private IneffectiveSettings(Desired desired, Lines lines) {
         this.desired = desired;
+        this.settings = desired.settings();
         this.lines = lines;
+        this.warnings = new ConfigFindings(lines);
     }
 
     /** Warns about ineffective settings. {@code hosts} has the configured host names, keyed by their setting's path. */
@@ -70,8 +74,8 @@ public final class IneffectiveSettings {
         found.forEachProxy(found::poolKeys);
         found.origins();
         found.metricsPath();
-        hosts.forEach(found::name);
-        return found.findings.errors();
+        hosts.forEach(found::mistypedAddress);
+        return found.warnings.errors();
     }
 
     /** Returns a note for each proxy with SNI routes that also accepts UDP, because HTTP/3 bypasses those routes. */
@@ -86,31 +90,32 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a note for each group whose weights add up to almost 100. Such weights may be percentages with a typo.
-     * Groups with an {@code :srv} or {@code :file} target are skipped. The weight of such a target is never a
-     * percentage: it only scales the weights of the discovered targets.
+     * Returns a note for each group whose weights add up to almost 100, and so may be percentages with a typo. Groups
+     * with an :srv or :file target are skipped, because its weight only scales the weights of the discovered targets.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
-                .flatMap(
-                        proxy -> proxy.groups()
-                                .filter(group -> group.targets().size() > 1)
-                                .filter(group -> group.targets().stream() // skip groups with discovered targets
-                                        .allMatch(target -> TargetSource.of(target.destination())
-                                                .isEmpty()))
-                                .map(group -> group.targets().stream()
-                                        .filter(target -> !group.options(target).backup())
-                                        .map(Target::weight)
-                                        .toList())
-                                .filter(weights -> weights.stream().distinct().count() > 1)
-                                .flatMap(
-                                        weights -> Rules.wrongSum(weights).stream()
-                                                .filter(sum -> Math.abs(sum - 100) <= NEAR_MISS)
-                                                .mapToObj(
-                                                        sum -> "proxy '" + proxy.name() + "' has the weights " + weights
-                                                                + ", which sum to " + sum
-                                                                + ": they count relative to each other. If they are meant as percentages, correct one")))
+                .flatMap(proxy -> proxy.groups().flatMap(group -> weightNote(proxy, group)))
                 .distinct();
+    }
+
+    private static Stream<String> weightNote(Proxy proxy, Group group) {
+        List<Target> targets = group.targets();
+        if (targets.size() < 2
+                || targets.stream()
+                        .anyMatch(
+                                target -> TargetSource.of(target.destination()).isPresent())) {
+            return Stream.empty();
+        }
+        List<Integer> weights = targets.stream()
+                .filter(target -> !group.options(target).backup())
+                .map(Target::weight)
+                .toList();
+        return Rules.wrongSum(weights).stream()
+                .filter(sum ->
+                        Math.abs(sum - 100) <= NEAR_MISS && Set.copyOf(weights).size() > 1)
+                .mapToObj(sum -> "proxy '" + proxy.name() + "' has the weights " + weights + ", which sum to " + sum
+                        + ": they count relative to each other. If they are meant as percentages, correct one");
     }
 
     private void forEachProxy(BiConsumer<String, Proxy> check) {
@@ -128,8 +133,8 @@ public final class IneffectiveSettings {
                     .noneMatch(source -> source.kind() == TargetSource.Kind.SRV)) {
                 unused(path, "without a target with :backup true", "min-targets", "use-backups", "failback");
             }
-        } else if (!proxy.isChecked(desired.settings())) {
-            warn(path, "its backups never take over without health checks: give it a :health-check");
+        } else if (!proxy.isChecked(settings)) {
+            warnings.add(path, "its backups never take over without health checks: give it a :health-check");
         }
         if (!hasTcp) {
             unused(path, "in a proxy that does not listen on TCP", "retries", "on-unhealthy", "connection-timeout-sec");
@@ -137,16 +142,16 @@ public final class IneffectiveSettings {
         if (!proxy.listen().protocols().contains(Protocol.UDP)) {
             unused(path, "in a proxy that does not listen on UDP", "udp-timeout-sec");
         }
-        if (!proxy.isChecked(desired.settings())) {
+        if (!proxy.isChecked(settings)) {
             unused(path, "without a :health-check", "notify");
         } else if (!hasTcp
                 && proxy.targets()
-                        .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
+                        .map(target -> target.healthCheck().orElse(proxy.healthDefaults(settings)))
                         .anyMatch(check -> check.needsPort()
                                 && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
                                         .contains(check.type())
                                 && check.port().isEmpty())) {
-            warn(
+            warnings.add(
                     path,
                     "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
         }
@@ -160,48 +165,40 @@ public final class IneffectiveSettings {
         if (lines.at(proxy) instanceof Edn.Table table) {
             for (String key : keys) {
                 if (table.find(key).filter(value -> !(value instanceof Edn.Nil)).isPresent()) {
-                    warn(Paths.key(proxy, key), "does nothing " + when);
+                    warnings.add(Paths.key(proxy, key), "does nothing " + when);
                 }
             }
         }
     }
 
-    private void warn(String path, String message) {
-        findings.add(path, lines.of(path), message);
-    }
-
     private void sections() {
-        SWITCHED.forEach(name -> section(Paths.key("settings", name)));
-        boolean breakers = desired.settings()
-                .control()
+        OPT_IN_SECTIONS.forEach(name -> section(Paths.key("settings", name)));
+        if (settings.control()
                 .circuitBreaker()
                 .filter(breaker -> breaker.enabled())
-                .isPresent();
-        if (!breakers) {
+                .isEmpty()) {
             forEachProxy((path, proxy) -> {
                 if (proxy.circuitBreaker().isPresent()) {
-                    section(Paths.key(path, "circuit-breaker"));
+                    section(path + ".circuit-breaker");
                 }
             });
         }
     }
 
-    /**
-     * Warns about a section that has keys but no {@code :enabled}. An explicit {@code :enabled false} is not reported.
-     */
+    /** Warns about a section that has keys but no :enabled. An explicit {@code :enabled false} is not reported. */
     private void section(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()
                 && table.find("enabled").isEmpty()) {
-            warn(path, "does nothing without :enabled true");
+            warnings.add(path, "does nothing without :enabled true");
         }
     }
 
     private void helloKeys(String path, Proxy proxy) {
         if (proxy.sniRoutes().isEmpty()) {
-            proxy.option(ProxyOption.HELLO_TIMEOUT).ifPresent(_ -> warn(Paths.key(path, "hello-timeout-ms"), NO_HELLO));
+            proxy.option(ProxyOption.HELLO_TIMEOUT).ifPresent(_ -> warnings.add(path + ".hello-timeout-ms", NO_HELLO));
             if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
-                warn(Paths.key(path, "when-no-name"), NO_HELLO);
+                warnings.add(path + ".when-no-name", NO_HELLO);
             }
         }
     }
@@ -214,7 +211,7 @@ public final class IneffectiveSettings {
                 && proxy.option(ProxyOption.MODE) == Mode.NAT
                 && !proxy.translatesSource()
                 && !proxy.targets().allMatch(IneffectiveSettings::isLoopback)) {
-            warn(
+            warnings.add(
                     Paths.key(path, hasKey ? "local-clients" : "listen"),
                     "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
         }
@@ -229,83 +226,79 @@ public final class IneffectiveSettings {
         if (!proxy.translatesSource()
                 && !proxy.hasTunnel()
                 && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
-            warn(Paths.key(path, "source-addresses"), NO_SOURCE);
+            warnings.add(path + ".source-addresses", NO_SOURCE);
         }
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         if (proxy.crossesFamilies()
                 && !sources.isEmpty()
-                && sources.stream()
-                        .noneMatch(
-                                source -> proxy.groups().anyMatch(group -> Rules.mayServe(group, source.family())))) {
-            warn(Paths.key(path, "source-addresses"), "does nothing without an address of the targets' family");
+                && sources.stream().noneMatch(source -> hasTargetsOf(source.family(), proxy))) {
+            warnings.add(path + ".source-addresses", "does nothing without an address of the targets' family");
         }
         if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
-            warn(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
+            warnings.add(path + ".encapsulation", "does nothing without :mode :dsr");
         }
         if (proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.GUE
                 && !proxy.option(ProxyOption.GUE_PORT).equals(ProxyOption.GUE_PORT.defaultValue())) {
-            warn(Paths.key(path, "gue-port"), "does nothing without :encapsulation :gue");
+            warnings.add(path + ".gue-port", "does nothing without :encapsulation :gue");
         }
         if (proxy.option(ProxyOption.ANNOUNCE) != Announce.ALWAYS
-                && !(desired.settings().bgp().enabled()
-                        && proxy.listen().address().isPresent())) {
-            warn(
-                    Paths.key(path, "announce"),
+                && !(settings.bgp().enabled() && proxy.listen().address().isPresent())) {
+            warnings.add(
+                    path + ".announce",
                     "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
         }
         if (proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET
                 && !proxy.listen().protocols().contains(Protocol.TCP)) {
-            warn(Paths.key(path, "on-idle"), "does nothing without TCP; UDP flows end after :udp-timeout-sec");
+            warnings.add(path + ".on-idle", "does nothing without TCP; UDP flows end after :udp-timeout-sec");
         }
         if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
-            warn(Paths.key(path, "hairpin"), "does nothing in :mode :dsr, where targets answer all clients directly");
+            warnings.add(path + ".hairpin", "does nothing in :mode :dsr, where targets answer all clients directly");
         }
         if (proxy.option(ProxyOption.HAIRPIN) && proxy.option(ProxyOption.MODE) == Mode.FULL_NAT) {
-            warn(Paths.key(path, "hairpin"), "does nothing in :mode :full-nat, where all clients get a source address");
+            warnings.add(path + ".hairpin", "does nothing in :mode :full-nat, where all clients get a source address");
         }
+    }
+
+    private static boolean hasTargetsOf(IpAddress.Family family, Proxy proxy) {
+        return proxy.groups().anyMatch(group -> Rules.mayServe(group, family));
     }
 
     private void commonSourceAddresses() {
-        if (!desired.settings().sourceAddresses().isEmpty()
+        if (!settings.sourceAddresses().isEmpty()
                 && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
-            warn("settings.source-addresses", NO_SOURCE);
+            warnings.add("settings.source-addresses", NO_SOURCE);
         }
     }
 
-    /**
-     * Whether the proxies come from the cluster's shared configuration, not from this file. That is the case on a node
-     * that has joined a cluster.
-     */
+    /** Whether the proxies come from the cluster's shared configuration, as on a node that has joined a cluster. */
     private boolean proxiesAreInRevisions() {
-        return desired.settings().revisions() && desired.proxies().isEmpty();
+        return settings.revisions() && desired.proxies().isEmpty();
     }
 
     private void sourceNetworks() {
-        if (desired.settings().sourceNetworks().isEmpty()) {
+        if (settings.sourceNetworks().isEmpty()) {
             return;
         }
-        if (!desired.settings().bgp().enabled()) {
-            warn("settings.source-networks", "does nothing without :bgp {:enabled true}");
+        if (!settings.bgp().enabled()) {
+            warnings.add("settings.source-networks", "does nothing without :bgp {:enabled true}");
         } else if (!desired.proxies().isEmpty() && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
-            warn("settings.source-networks", "does nothing without :mode :full-nat or :hairpin true");
+            warnings.add("settings.source-networks", "does nothing without :mode :full-nat or :hairpin true");
         }
     }
 
     private void addressHook(String path, Proxy proxy) {
-        if (desired.settings().addressHook().isPresent()
-                && proxy.listen().addresses().isEmpty()) {
-            warn(path + ".listen", "has no VIP for :address-hook to move: write its :address");
+        if (settings.addressHook().isPresent() && proxy.listen().addresses().isEmpty()) {
+            warnings.add(path + ".listen", "has no VIP for :address-hook to move: write its :address");
         }
     }
 
     private void origins() {
-        List<String> origins =
-                desired.settings().control().adminApi().allowedOrigins().orElse(List.of());
+        List<String> origins = settings.control().adminApi().allowedOrigins().orElse(List.of());
         for (int i = 0; i < origins.size(); i++) {
             if (!origins.get(i).equals("*")
                     && WebOrigin.canonical(origins.get(i)).isEmpty()) {
-                warn(
+                warnings.add(
                         Paths.item("settings.admin-api.allowed-origins", i),
                         "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
             }
@@ -314,34 +307,33 @@ public final class IneffectiveSettings {
 
     /** Warns about a metrics path that can never match, because request paths are decoded and normalised first. */
     private void metricsPath() {
-        if (desired.settings().control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
-            warn("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
+        if (settings.control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
+            warnings.add("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
         }
     }
 
     private void checks() {
-        boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
-        if (!desired.settings().control().health().enabled()
-                && !offOnPurpose
+        if (!settings.control().health().enabled()
+                && !lines.has("settings.health-check-enabled") // not switched off on purpose
                 && !proxiesAreInRevisions()
-                && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
+                && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(settings))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
-            warn("settings.health-check-defaults", "a check by these" + NEVER);
+            warnings.add("settings.health-check-defaults", "a check by these" + NEVER_RUNS);
         }
         forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
-                    .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
+                    .ifPresent(check -> warnOfHttpOnlyKeys(path + ".health-check", check.type()));
             if (proxy.targets().allMatch(target -> target.healthCheck().isEmpty())) {
                 // No target has its own check. Return early, because finding targets in the configuration text is slow.
                 return;
             }
-            checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
+            checks(path + ".default-target", proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
-                String route = Paths.item(Paths.key(path, "source-routes"), j);
+                String route = Paths.item(path + ".source-routes", j);
                 checks(lines.groupOf(route), proxy, proxy.sourceRoutes().get(j).group());
             }
             for (int j = 0; j < proxy.sniRoutes().size(); j++) {
-                String route = Paths.item(Paths.key(path, "sni-routes"), j);
+                String route = Paths.item(path + ".sni-routes", j);
                 checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
             }
         });
@@ -352,10 +344,8 @@ public final class IneffectiveSettings {
         for (int i = 0; i < group.targets().size(); i++) {
             Optional<HealthCheck> check = group.targets().get(i).healthCheck();
             String place = Paths.key(isVector ? Paths.item(path, i) : path, "health-check");
-            if (check.isPresent()
-                    && !proxy.isChecked(desired.settings())
-                    && check.get().type() != HealthCheck.Type.NONE) {
-                warn(place, "this check" + NEVER);
+            if (check.isPresent() && !proxy.isChecked(settings) && check.get().type() != HealthCheck.Type.NONE) {
+                warnings.add(place, "this check" + NEVER_RUNS);
                 return; // warn once per group, because its targets usually have the same check
             }
             check.ifPresent(found -> warnOfHttpOnlyKeys(place, found.type()));
@@ -367,17 +357,17 @@ public final class IneffectiveSettings {
             return;
         }
         for (String key : List.of("path", "expected-codes")) {
-            if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
-                warn(
+            if (lines.has(Paths.key(check, key))) {
+                warnings.add(
                         Paths.key(check, key),
                         "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type :http");
             }
         }
     }
 
-    private void name(String path, String host) {
+    private void mistypedAddress(String path, String host) {
         if (AddressText.isMistyped(host)) {
-            warn(path, host + " is taken for a host name; if an address is meant, correct it");
+            warnings.add(path, host + " is taken for a host name; if an address is meant, correct it");
         }
     }
 }

@@ -28,25 +28,19 @@ public final class AddressText {
         return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
     }
 
-    /**
-     * Parses an address. For common mistakes (a host name, a prefix, a port), the error explains the fix.
-     *
-     * @param ofName the advice to give if the text is a host name
-     * @throws IllegalArgumentException if the text is not an address
-     */
-    public static <T> T parse(String text, Function<String, T> parser, String ofName) {
+    /** Parses an address. For a host name, a prefix or a port, the IllegalArgumentException explains the fix. */
+    public static <T> T parse(String text, Function<String, T> parser, String adviceForName) {
         try {
             return parser.apply(text);
         } catch (IllegalArgumentException noAddress) {
-            throw advice(text, ofName)
-                    .<IllegalArgumentException>map(AdvisingException::new)
-                    .orElse(noAddress);
+            Optional<String> advice = advice(text, adviceForName);
+            throw advice.isPresent() ? new AdvisingException(advice.get()) : noAddress;
         }
     }
 
-    private static Optional<String> advice(String text, String ofName) {
+    private static Optional<String> advice(String text, String adviceForName) {
         if (isName(text)) {
-            return Optional.of("'" + text + "' is a name: " + ofName);
+            return Optional.of("'" + text + "' is a name: " + adviceForName);
         }
         String bare = text.replaceFirst("^\\[(.*)]$", "$1").strip();
         if (!bare.equals(text) && isAddress(bare)) {

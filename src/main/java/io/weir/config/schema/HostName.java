@@ -17,29 +17,21 @@ public final class HostName {
 
     private HostName() {}
 
-    /**
-     * Validates a name and removes a trailing dot.
-     *
-     * @throws IllegalArgumentException if the text is not a name, or looks like an address
-     */
+    /** Removes a name's trailing dot. Throws IllegalArgumentException if it is invalid or looks like an address. */
     public static String parse(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
         String[] labels = name.split("\\.", -1);
-        boolean good = name.length() <= Destination.MAX_HOST_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
+        boolean isValid = name.length() <= Destination.MAX_HOST_LENGTH && !labels[labels.length - 1].matches("[0-9]+");
         for (String label : labels) {
-            good &= LABEL.matcher(label).matches();
+            isValid &= LABEL.matcher(label).matches();
         }
-        if (!good) {
+        if (!isValid) {
             throw new IllegalArgumentException("'" + text + "' is not a valid host name");
         }
         return name;
     }
 
-    /**
-     * Validates an HTTP Host header (a name or address, with an optional port), and returns it unchanged.
-     *
-     * @throws IllegalArgumentException if the value is invalid
-     */
+    /** Returns a valid HTTP Host header (name or address, optional port), or throws IllegalArgumentException. */
     public static String requireHeader(String text) {
         Matcher parts = HEADER.matcher(text);
         if (!parts.matches() || !isPort(parts.group("port"))) {

@@ -11,8 +11,7 @@ public final class JsonSchema {
 
     /** Returns a JSON schema for the type {@code name}. {@code more} holds alternating schema keywords and values. */
     public static Map<String, Object> type(String name, Object... more) {
-        Map<String, Object> schema = new LinkedHashMap<>();
-        schema.put("type", name);
+        Map<String, Object> schema = inOrder("type", name);
         schema.putAll(inOrder(more));
         return schema;
     }
@@ -34,8 +33,10 @@ public final class JsonSchema {
         return Map.of("$ref", "#/components/schemas/" + name);
     }
 
-    /** Returns the {@code oneOf} alternatives for an object that must have exactly one of two keys. */
-    public static List<Map<String, Object>> either(String one, String other) {
-        return List.of(Map.of("required", List.of(one)), Map.of("required", List.of(other)));
+    /** Returns the schema keyword for an object that must have exactly one of these keys. */
+    public static Map<String, Object> exactlyOneOf(List<String> keys) {
+        return inOrder(
+                "oneOf",
+                keys.stream().map(key -> Map.of("required", List.of(key))).toList());
     }
 }

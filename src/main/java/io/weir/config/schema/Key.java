@@ -27,15 +27,10 @@ public record Key<R, T>(
     public enum Restart {
         NO,
         YES,
-        /** A restart is needed only if the key is added or removed, not if its value changes. */
-        OF_FIRST_AND_LAST;
+        IF_ADDED_OR_REMOVED;
 
         public boolean isNeeded(@Nullable Object before, @Nullable Object after) {
-            return switch (this) {
-                case NO -> false;
-                case YES -> true;
-                case OF_FIRST_AND_LAST -> before == null || after == null;
-            };
+            return this == YES || (this == IF_ADDED_OR_REMOVED && (before == null || after == null));
         }
     }
 
@@ -50,11 +45,7 @@ public record Key<R, T>(
         }
     }
 
-    /**
-     * Returns the same key for an outer record {@code W} that contains the record {@code R}.
-     *
-     * @param part gets the {@code R} from a {@code W}
-     */
+    /** Returns the same key for an outer record, from which {@code part} gets this key's record. */
     <W> Key<W, T> within(Function<W, R> part) {
         return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
     }

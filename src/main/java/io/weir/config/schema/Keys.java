@@ -41,19 +41,12 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /**
-     * Returns a copy of this object. {@code needed} says whether a restart is required to change the keys that are
-     * declared through the copy.
-     */
+    /** Returns a copy for declaring keys whose changes may need a restart. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /**
-     * Returns a {@code Keys} for the fields of a nested record.
-     *
-     * @param part returns the nested record, given the outer record
-     */
+    /** Returns the {@code Keys} of the nested record that {@code part} gets from the outer record. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = declared;
         return new Keys<>(
@@ -98,18 +91,12 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /**
-     * Reports an error for each unknown key. Call this method before checking for conflicting values, so that unknown
-     * keys come first in the list of errors.
-     */
+    /** Reports each unknown key. Call this before checking for conflicts, so that unknown keys are listed first. */
     public void close() {
         section.close();
     }
 
-    /**
-     * Declares one key. Each method takes a getter, {@code value}, that reads the key's value from the parsed record.
-     * The getter is used to write the configuration back out.
-     */
+    /** Declares and reads one key. Each method takes a getter, {@code value}, for writing the key back out. */
     public final class Declaration {
 
         private final String name;
@@ -126,10 +113,7 @@ public final class Keys<R> {
             }
         }
 
-        /**
-         * Returns a getter that wraps the result of {@code value} in an Optional. The parser never calls getters. So
-         * during parsing, this method returns a dummy getter, which is cheaper to create.
-         */
+        /** Wraps a getter's result in an Optional. The parser never calls getters, so it gets a cheaper dummy. */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }
@@ -144,14 +128,26 @@ public final class Keys<R> {
             return section.maybe(name, kind).orElse(fallback);
         }
 
-        /**
-         * Reads an optional key. A key whose value is nil counts as omitted.
-         *
-         * @param otherwise the text that the manual shows as the key's default
-         */
+        /** Reads a key that may be missing or nil. The manual shows {@code otherwise} as the key's default. */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
             return section.maybe(name, kind);
+        }
+
+        /** Reads a key with a default, which the configuration writer omits. */
+        public <T> T omitDefault(Kind<T> kind, T fallback, String otherwise, Function<R, T> value) {
+            if (declared != null) {
+                declare(kind, Optional.empty(), otherwise, value.andThen(found -> unlessEqual(found, fallback)));
+            }
+            return section.maybe(name, kind).orElse(fallback);
+        }
+
+        private static <T> Optional<T> unlessEqual(T value, T fallback) {
+            return fallback.equals(value) ? Optional.empty() : Optional.of(value);
+        }
+
+        public boolean flag(Function<R, Boolean> value) {
+            return optional(Kind.FLAG, value);
         }
 
         /**

@@ -27,6 +27,9 @@ import java.util.regex.Pattern;
 /** A type of configuration value, such as a port or a duration. It defines the parsing, output and JSON schema. */
 public interface Kind<T> extends Reader<T> {
 
+    Kind<Boolean> FLAG = flag("write true or false");
+    Kind<Integer> PORT = whole("ports are", 1, PortRange.MAX_PORT);
+
     /** Converts a value to its {@link io.weir.config.ConfigTree} form. Reading that form returns an equal value. */
     Object write(T value);
 
@@ -66,10 +69,6 @@ public interface Kind<T> extends Reader<T> {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
 
-    static Kind<Integer> port() {
-        return whole("ports are", 1, PortRange.MAX_PORT);
-    }
-
     static Kind<Duration> millis(long min, long max) {
         return number("milliseconds here are", min, max, Duration::ofMillis, Duration::toMillis);
     }
@@ -97,10 +96,6 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, writer, () -> JsonSchema.type("integer", "minimum", min, "maximum", max));
     }
 
-    static Kind<Boolean> flag() {
-        return flag("write true or false");
-    }
-
     static Kind<Boolean> flag(String allowed) {
         return of(
                 value -> value.edn() instanceof Edn.Flag flag ? Optional.of(flag.value()) : value.refuseFor(allowed),
@@ -108,58 +103,45 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("boolean"));
     }
 
-    static Kind<String> text(String allowed) {
-        return of(
-                value -> value.edn() instanceof Edn.Text text && !text.value().isBlank()
-                        ? Optional.of(text.value())
-                        : value.refuseFor(allowed),
-                text -> text,
-                () -> JsonSchema.type("string"));
+    /** Accepts a string that passes a test. {@code schema} has alternating JSON schema keywords and values. */
+    private static Kind<String> textWhere(Predicate<String> isValid, String allowed, Object... schema) {
+        Reader<String> reader = value -> value.edn() instanceof Edn.Text(String text, int _) && isValid.test(text)
+                ? Optional.of(text)
+                : value.refuseFor(allowed);
+        return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /**
-     * A secret string of printable characters without blanks. Errors never quote it.
-     *
-     * @param what the value's name in errors, for example "an api-key"
-     * @param shortest the minimum length
-     */
-    static Kind<String> secret(String what, int shortest) {
-        String allowed = what + " is a string of at least " + shortest + " characters without blanks";
-        String pattern = "[\\x21-\\x7e]{" + shortest + "," + AdminApi.MAX_KEY_LENGTH + "}";
+    /** A secret without blanks. Errors never quote it, and name it by {@code what}, such as "an api-key". */
+    static Kind<String> secret(String what, int minLength) {
+        String allowed = what + " is a string of at least " + minLength + " characters without blanks";
+        String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
         Reader<String> reader = value -> {
-            if (!(value.edn() instanceof Edn.Text text)) {
+            if (!(value.edn() instanceof Edn.Text(String text, int _))) {
                 return value.refuse("found no string; " + allowed);
             }
-            return text.value().matches(pattern)
-                    ? Optional.of(text.value())
-                    : value.refuse(
-                            "found a string of " + Plural.of(text.value().length(), "character") + "; " + allowed);
+            return text.matches(pattern)
+                    ? Optional.of(text)
+                    : value.refuse("found a string of " + Plural.of(text.length(), "character") + "; " + allowed);
         };
         return of(
                 reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
     }
 
     static Kind<String> text(String expression, String allowed) {
-        Pattern pattern = Pattern.compile(expression);
-        return of(
-                value -> value.edn() instanceof Edn.Text text
-                                && pattern.matcher(text.value()).matches()
-                        ? Optional.of(text.value())
-                        : value.refuseFor(allowed),
-                text -> text,
-                () -> JsonSchema.type("string", "pattern", "^" + expression + "$"));
+        return textWhere(Pattern.compile(expression).asMatchPredicate(), allowed, "pattern", "^" + expression + "$");
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
         List<E> constants = List.of(type.getEnumConstants());
         List<String> words = constants.stream().map(Keyword::nameOf).toList();
+        Reader<E> reader = value -> {
+            int index = words.indexOf(value.word().orElse(""));
+            return index < 0
+                    ? value.refuseFor("write :" + String.join(" or :", words))
+                    : Optional.of(constants.get(index));
+        };
         return of(
-                value -> {
-                    int index = words.indexOf(value.word().orElse(""));
-                    return index < 0
-                            ? value.refuseFor("write :" + String.join(" or :", words))
-                            : Optional.of(constants.get(index));
-                },
+                reader,
                 constant -> new Keyword(words.get(constant.ordinal())),
                 () -> JsonSchema.type("string", "enum", words));
     }
@@ -226,8 +208,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static Kind<Path> path() {
-        String allowed = "write the path of a file as a string";
-        Kind<String> text = text(allowed);
+        Kind<String> text = textWhere(name -> !name.isBlank(), "write the path of a file as a string");
         Reader<Path> reader = value -> {
             try {
                 return text.read(value).map(Path::of);
@@ -238,7 +219,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, Path::toString, text::schema);
     }
 
-    static Kind<Path> wholePath(String allowed) {
+    static Kind<Path> absolutePath(String allowed) {
         return path().checked(
                         (value, path) -> path.isAbsolute() && path.normalize().getNameCount() > 0
                                 ? Optional.of(path.normalize())
@@ -258,14 +239,14 @@ public interface Kind<T> extends Reader<T> {
         if (items.isEmpty()) {
             return Optional.empty();
         }
-        List<T> good = new ArrayList<>();
+        List<T> valid = new ArrayList<>();
         for (Value item : items.get()) { // continue after an invalid item, so that all errors are reported
             Optional<T> read = reader.read(item);
             if (read.isPresent()) {
-                good.add(read.get());
+                valid.add(read.get());
             }
         }
-        return good.size() == items.get().size() ? Optional.of(good) : Optional.empty();
+        return valid.size() == items.get().size() ? Optional.of(valid) : Optional.empty();
     }
 
     /** Accepts a map whose keys are user-defined strings or keywords. The output is sorted by key. */
@@ -276,9 +257,11 @@ public interface Kind<T> extends Reader<T> {
             }
             Map<String, T> read = new TreeMap<>();
             for (Edn.Entry entry : table.entries()) {
-                String name = entry.key() instanceof Edn.Text text
-                        ? text.value()
-                        : entry.key() instanceof Edn.Word word ? word.name() : "";
+                String name = switch (entry.key()) {
+                    case Edn.Text text -> text.value();
+                    case Edn.Word word -> word.name();
+                    default -> "";
+                };
                 if (!name.matches("[A-Za-z][A-Za-z0-9._-]{0,63}") || read.containsKey(name)) {
                     return value.refuse("found " + entry.key().description()
                             + " as a name; each is there once, and is a letter and up to 63 of A-Z a-z 0-9 . _ -");
@@ -287,14 +270,12 @@ public interface Kind<T> extends Reader<T> {
             }
             return read.size() == table.entries().size() ? Optional.of(read) : Optional.empty();
         };
-        return of(
-                reader,
-                map -> {
-                    Map<String, Object> written = new TreeMap<>();
-                    map.forEach((name, item) -> written.put(name, kind.write(item)));
-                    return written;
-                },
-                () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
+        Function<Map<String, T>, Object> writer = map -> {
+            Map<String, Object> written = new TreeMap<>();
+            map.forEach((name, item) -> written.put(name, kind.write(item)));
+            return written;
+        };
+        return of(reader, writer, () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
     /** Derives a value type from this one: {@code forth} converts parsed values, and {@code back} reverses that. */

@@ -4,6 +4,7 @@ import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
+import io.weir.config.edn.Lines;
 import io.weir.model.Spelling;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -37,26 +38,19 @@ public final class Section {
 
     /** Returns a section with no keys, whose errors are discarded. */
     static Section empty() {
-        return new Section(new Value(new Edn.Table(List.of(), Edn.NO_LINE), "", new ConfigFindings()));
+        return new Section(new Value(Lines.NONE.document(), "", new ConfigFindings(Lines.NONE)));
     }
 
     private void add(Edn.Entry entry) {
         if (!(entry.key() instanceof Edn.Word key)) {
-            whole.findings()
-                    .add(
-                            whole.path(),
-                            entry.key().line(),
-                            "found " + whole.description(entry.key()) + " as a key; keys are keywords such as :port");
+            String found = whole.description(entry.key());
+            whole.with(entry.key()).refuse("found " + found + " as a key; keys are keywords such as :port");
             return;
         }
         Value value = whole.at(key.name(), entry.value());
         Value earlier = entries.putIfAbsent(key.name(), value);
         if (earlier != null) {
-            value.findings()
-                    .add(
-                            value.path(),
-                            key.line(),
-                            "the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.place());
+            value.with(key).refuse("the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.place());
         }
     }
 
@@ -92,11 +86,7 @@ public final class Section {
     }
 
     public <T> Optional<T> required(String key, Reader<T> reader, String allowed) {
-        if (!has(key)) {
-            known.add(key);
-            return whole.at(key, whole.edn()).refuse("is missing; " + allowed);
-        }
-        return maybe(key, reader);
+        return skipIfMissing(key) ? refuse(key, "is missing; " + allowed) : maybe(key, reader);
     }
 
     /** Reports an error at a key, or at the map if the key is missing. */
@@ -112,9 +102,8 @@ public final class Section {
                 Value value = entry.getValue();
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
                 String message = "unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest;
-                value.findings()
-                        .add(new ConfigFinding(
-                                value.path(), value.edn().line(), message, ConfigFinding.Type.UNKNOWN_KEY));
+                int line = value.edn().line();
+                value.findings().add(new ConfigFinding(value.path(), line, message, ConfigFinding.Type.UNKNOWN_KEY));
             }
         }
         isClosed = true;

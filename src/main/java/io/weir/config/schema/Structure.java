@@ -55,12 +55,12 @@ public record Structure<R>(
     }
 
     /** Returns a copy with a named JSON schema, which other schemas can refer to. {@code more} adds schema keywords. */
-    public Structure<R> named(String called, Map<String, Object> more) {
-        return new Structure<>(allowed, record, defaults, keys, called, more);
+    public Structure<R> named(String schemaName, Map<String, Object> more) {
+        return new Structure<>(allowed, record, defaults, keys, schemaName, more);
     }
 
-    public Structure<R> named(String called) {
-        return named(called, Map.of());
+    public Structure<R> named(String schemaName) {
+        return named(schemaName, Map.of());
     }
 
     @Override

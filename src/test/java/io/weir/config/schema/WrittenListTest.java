@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class WrittenListTest {
 
-    private static final Kind<List<Integer>> PORTS = Kind.vectorOf(Kind.port(), "");
+    private static final Kind<List<Integer>> PORTS = Kind.vectorOf(Kind.PORT, "");
 
     private static List<?> written(Kind<List<Integer>> kind, Integer... values) {
         return (List<?>) kind.write(List.of(values));
