@@ -26,28 +26,24 @@ public record BackendDraft(
      * host name is assumed to use the same address family as the VIP.
      */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
+        List<IpAddress> vips = proxy.listen().addresses();
         List<Family> tunnels = proxy.targets()
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint().address())
-                        : proxy.listen().addresses().stream())
+                        : vips.stream())
                 .map(IpAddress::family)
                 .filter(_ -> proxy.hasTunnel())
                 .distinct()
                 .sorted()
                 .toList();
-        return proxy.directReturn()
-                .map(directReturn ->
-                        new BackendDraft(proxy.name(), proxy.listen().addresses(), directReturn, tunnels, path));
+        return proxy.directReturn().map(mode -> new BackendDraft(proxy.name(), vips, mode, tunnels, path));
     }
 
     public static String notDsrMessage(String proxy) {
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    /**
-     * Returns an error if the source addresses of the load balancers' tunnel packets are unknown. The server's firewall
-     * needs these addresses. Without them, it would block all tunnel packets.
-     */
+    /** Returns an error if the tunnel's senders are unknown, as the server's firewall would then block them all. */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
@@ -73,7 +69,7 @@ public record BackendDraft(
         boolean isV4 = vip.family() == Family.V4;
         List<String> commands = new ArrayList<>();
         if (isV4) {
-            commands.addAll(List.of(setting("all/arp_ignore", 1), setting("all/arp_announce", 2)));
+            commands.addAll(List.of(sysctl("all/arp_ignore", 1), sysctl("all/arp_announce", 2)));
         }
         tunnels.forEach(outer -> commands.addAll(tunnel(vip, outer)));
         if (!isV4 || tunnels.isEmpty()) {
@@ -87,9 +83,8 @@ public record BackendDraft(
         boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
         boolean outerIsV4 = outer == Family.V4;
-        Device device = !outerIsV4
-                ? new Device("ip6_tunnel", "ip6tnl0")
-                : isV4 ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
+        Device overIpv4 = isV4 ? new Device("ipip", "tunl0") : new Device("sit", "sit0");
+        Device device = outerIsV4 ? overIpv4 : new Device("ip6_tunnel", "ip6tnl0");
         List<String> commands = new ArrayList<>(List.of("modprobe " + device.module()));
         if (!outerIsV4 && isV4) {
             commands.add("ip -6 tunnel change ip6tnl0 mode any");
@@ -102,7 +97,7 @@ public record BackendDraft(
         }
         if (isV4) { // use loose reverse path filtering (2), which works only if the device has an address
             // all/rp_filter need not change: the kernel uses the higher of that value and the device's own.
-            commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
+            commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;
     }
@@ -112,7 +107,7 @@ public record BackendDraft(
     }
 
     /** Returns a command that sets a sysctl through /proc, because a minimal server may lack the sysctl program. */
-    private static String setting(String name, int value) {
+    private static String sysctl(String name, int value) {
         return "echo " + value + " >/proc/sys/net/ipv4/conf/" + name;
     }
 

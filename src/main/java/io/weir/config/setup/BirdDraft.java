@@ -41,7 +41,8 @@ final class BirdDraft {
                 }
                 """.formatted(
                         IpAddress.ofBytes(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length)), peering.as()));
-        peering.routers().stream()
+        List<IpAddress> routers = peering.routers();
+        routers.stream()
                 .map(IpAddress::family)
                 .distinct()
                 .sorted()
@@ -55,7 +56,6 @@ final class BirdDraft {
                     %1$s { import all; export none; };
                 }
                 """.formatted(channel(family), Bgp.DEFAULT.routeTable())));
-        List<IpAddress> routers = peering.routers();
         routers.forEach(router -> text.append("""
 
                 protocol bgp router%d from routers {

@@ -9,18 +9,19 @@ import io.weir.model.Protocol;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Generates the configuration file {@code weir.edn} from the options of {@code weir setup}. */
-final class ConfigurationDraft {
-
-    private static final int CLUSTER_PORT = Cluster.DEFAULT.bindPort();
+record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
 
     static final String OPTIONS = ";; `weir setup --join` reads this: ";
+    private static final String KEYRING = ":keyring-file \"/etc/weir/keyring\"";
+    private static final String REVISIONS =
+            "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true";
 
-    private ConfigurationDraft() {}
-
-    static String of(SetupRequest request, InterfacePlacement place, boolean isShared, String options) {
+    String text(boolean isShared, String options) {
+        String settings = ownSources() + sourceNetworks() + vipKeys() + addressHook() + cluster(options);
         return """
                 ;; Written by `weir setup`. `weir check` shows any errors in it; %s.
                 {:proxies
@@ -33,85 +34,79 @@ final class ConfigurationDraft {
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(
                         isShared ? "`weir edit` changes all nodes" : "`systemctl reload weir` applies changes",
-                        proxies(request, place),
-                        checks(request).strip().replace("\n", "\n  "),
-                        (isShared
-                                        ? "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true"
-                                        : "")
-                                + ownSources(request, place)
-                                + sourceNetworks(request)
-                                + vipKeys(request)
-                                + addressHook(request)
-                                + cluster(request, place, options));
+                        proxies(),
+                        checks().strip().replace("\n", "\n  "),
+                        (isShared ? REVISIONS : "") + settings);
     }
 
-    private static String proxies(SetupRequest request, InterfacePlacement place) {
+    private String proxies() {
         List<String> proxies = new ArrayList<>();
         for (IpAddress vip : request.vips()) {
             proxies.add("""
                     {:name "%s"
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
-                            name(request, vip),
+                            name(vip),
                             // The other node gets a copy of this file, but its interface names may differ. So name an
                             // interface only if the user has specified one.
                             request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
-                                    : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
+                                    : ":interfaces [\"" + place.clients.get(vip) + "\"] ",
                             ports(request.ports()),
                             vip,
                             request.protocol().name().toLowerCase(Locale.ROOT),
-                            forwarding(request, place, vip),
-                            targets(request, request.backendFamily(vip))));
+                            forwarding(vip),
+                            targets(request.backendFamily(vip))));
         }
         return String.join("\n\n  ", proxies);
     }
 
     /** Returns the configuration text that sets a proxy's forwarding mode, such as {@code :mode :dsr}. */
-    private static String forwarding(SetupRequest request, InterfacePlacement place, IpAddress vip) {
+    private String forwarding(IpAddress vip) {
         if (request.mode() == Mode.DSR) {
-            return "\n   :mode :dsr" + (place.routed().contains(vip) ? "\n   :encapsulation :ipip" : "");
+            return "\n   :mode :dsr" + (place.isRouted(vip) ? "\n   :encapsulation :ipip" : "");
         }
-        boolean isFullNat = request.mode() == Mode.FULL_NAT;
         String local = "\n   :local-clients true";
-        if (!isFullNat && !place.hairpins().contains(vip)) {
+        if (!translatesSource(vip)) {
             return local;
         }
         return local
-                + (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
+                + (request.mode() == Mode.FULL_NAT ? "\n   :mode :full-nat" : "\n   :hairpin true")
                 + (request.backendFamily(vip) == vip.family() ? "" : "\n   :cross-family true")
-                + (request.peering().isPresent() ? "" : sourcesKey("\n   ", sources(request, place, vip)));
+                + (request.usesBgp() ? "" : sourcesKey("\n   ", sources(vip)));
     }
 
     /** Returns the NAT source addresses. With VRRP, the default is a VIP, because it moves on a failover. */
-    private static List<IpAddress> sources(SetupRequest request, InterfacePlacement place, IpAddress vip) {
-        List<IpAddress> named = (request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways())
-                .stream()
-                        .filter(source -> source.family() == request.backendFamily(vip) && !source.isLinkLocal())
-                        .toList();
-        List<IpAddress> usual = request.peering().isPresent()
-                ? place.towardsTargets().stream()
-                        .filter(own -> own.family() == request.backendFamily(vip))
-                        .toList()
-                : request.peer().flatMap(_ -> request.vipForBackends(vip)).stream()
-                        .toList();
-        return named.isEmpty() ? usual : named;
+    private List<IpAddress> sources(IpAddress vip) {
+        Family family = request.backendFamily(vip);
+        List<IpAddress> given = request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways();
+        List<IpAddress> named = given.stream()
+                .filter(source -> source.family() == family && !source.isLinkLocal())
+                .toList();
+        if (!named.isEmpty()) {
+            return named;
+        }
+        Optional<IpAddress> fallback = request.usesBgp()
+                ? place.towardsTargets(family)
+                : request.peer().flatMap(_ -> request.vipForBackends(vip));
+        return fallback.stream().toList();
     }
 
     /** Returns the node-wide :source-addresses setting for a BGP setup, in which each node has its own addresses. */
-    static String ownSources(SetupRequest request, InterfacePlacement place) {
-        return sourcesKey(
-                "\n  ",
-                request.vips().stream()
-                        .filter(vip -> request.peering().isPresent()
-                                && (request.mode() == Mode.FULL_NAT
-                                        || place.hairpins().contains(vip)))
-                        .flatMap(vip -> sources(request, place, vip).stream())
-                        .distinct()
-                        .toList());
+    String ownSources() {
+        List<IpAddress> own = request.vips().stream()
+                .filter(vip -> request.usesBgp() && translatesSource(vip))
+                .flatMap(vip -> sources(vip).stream())
+                .distinct()
+                .toList();
+        return sourcesKey("\n  ", own);
     }
 
-    private static String sourceNetworks(SetupRequest request) {
+    private boolean translatesSource(IpAddress vip) {
+        return request.mode() == Mode.FULL_NAT || place.needsHairpin(vip);
+    }
+
+    private String sourceNetworks() {
         return vector(
                 "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks",
                 request.sourceNetworks());
@@ -131,21 +126,15 @@ final class ConfigurationDraft {
      * Returns the proxy name for a VIP. For a service named "web", the first VIP gets "web". The first VIP of the other
      * address family gets "web-v4" or "web-v6". Any other VIP is named by its position, such as "web-3".
      */
-    private static String name(SetupRequest request, IpAddress vip) {
+    private String name(IpAddress vip) {
         int position = request.vips().indexOf(vip);
-        boolean isFirstOfFamily = request.vips().stream()
-                .filter(other -> other.family() == vip.family())
-                .findFirst()
-                .filter(vip::equals)
-                .isPresent();
+        boolean isFirstOfFamily =
+                request.vips().stream().limit(position).noneMatch(other -> other.family() == vip.family());
         if (position == 0) {
             return request.name();
         }
-        return request.name() + (isFirstOfFamily ? vip.family() == Family.V6 ? "-v6" : "-v4" : "-" + (position + 1));
-    }
-
-    private static boolean isSingle(List<String> ports) {
-        return ports.size() == 1 && !ports.getFirst().contains("-");
+        String family = vip.family() == Family.V6 ? "v6" : "v4";
+        return request.name() + "-" + (isFirstOfFamily ? family : position + 1);
     }
 
     private static String ports(List<String> ports) {
@@ -159,26 +148,26 @@ final class ConfigurationDraft {
         return text.contains("-") ? "\"" + text + "\"" : text;
     }
 
-    private static String targets(SetupRequest request, Family family) {
+    private String targets(Family family) {
         return request.targets(family)
-                .map(target -> "{:ip \"" + target.scopedAddress() + "\"" + port(target, request) + "}")
+                .map(target -> "{:ip \"" + target.scopedAddress() + "\"" + targetPort(target) + "}")
                 .collect(Collectors.joining("\n                    "));
     }
 
     /** Returns a target's port settings. If the target serves several ports, its health check uses the first port. */
-    private static String port(Endpoint target, SetupRequest request) {
+    private String targetPort(Endpoint target) {
         if (target.hasPort()) {
             return " :port " + target.port();
         }
         String first = request.ports().getFirst();
-        if (isSingle(request.ports())) {
+        if (request.ports().size() == 1 && !first.contains("-")) {
             return " :port " + first;
         }
         return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
     /** Returns the health check settings. UDP targets get no check, because no probe works for every UDP service. */
-    private static String checks(SetupRequest request) {
+    private String checks() {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
                   :health-check-enabled false""" : """
@@ -187,33 +176,29 @@ final class ConfigurationDraft {
     }
 
     /** Returns the settings that connect Weir to keepalived (for VRRP) or to BIRD (for BGP). */
-    private static String vipKeys(SetupRequest request) {
+    private String vipKeys() {
         if (request.isPair()) {
             return "\n  ;; Where keepalived reports which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";
         }
-        return request.peering().isPresent() ? "\n  :bgp {:enabled true}" : "";
+        return request.usesBgp() ? "\n  :bgp {:enabled true}" : "";
     }
 
-    private static String addressHook(SetupRequest request) {
+    private String addressHook() {
         return request.cloud()
                 .addressHook()
                 .map(program -> "\n  :commands {\"cloud\" [\"" + program + "\"]}\n  :address-hook \"cloud\"")
                 .orElse("");
     }
 
-    private static String cluster(SetupRequest request, InterfacePlacement place, String options) {
-        String seeds = place.nodes(request).stream()
-                .map(peer -> "\"" + peer.beforePort() + ":" + CLUSTER_PORT + "\"")
+    private String cluster(String options) {
+        if (request.peer().isEmpty()) {
+            return "";
+        }
+        String seeds = place.nodes().stream()
+                .map(peer -> "\"" + peer.beforePort() + ":" + Cluster.DEFAULT.bindPort() + "\"")
                 .collect(Collectors.joining(" "));
-        return request.peer()
-                .map(_ -> String.join(
-                        "\n  ",
-                        "",
-                        OPTIONS + options,
-                        ":cluster {:enabled true",
-                        "          :bind-address :auto",
-                        "          :seeds [" + seeds + "]",
-                        "          :keyring-file \"/etc/weir/keyring\"}"))
-                .orElse("");
+        String keys = String.join(
+                "\n            ", ":enabled true", ":bind-address :auto", ":seeds [" + seeds + "]", KEYRING);
+        return "\n  " + OPTIONS + options + "\n  :cluster {" + keys + "}";
     }
 }

@@ -12,136 +12,112 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Describes how the addresses in a setup request relate to this host's interfaces and routes.
- *
- * @param clients maps each VIP to the name of the interface on which its clients arrive
- * @param own the local address from which this host reaches the other Weir node; empty if there is no other node
- * @param gateways maps each default gateway of the backends to this host's interface and address in that subnet
- * @param sources maps each requested NAT source address to this host's interface and address in that subnet. A source
- *     address is left out if it is a VIP, or if BGP announces its prefix
- * @param hairpins the VIPs that need hairpin NAT, because their clients are on the same link as the backends
- * @param routed the VIPs for which at least one backend is reached through a router
- * @param routerId the BGP router id: an address of this host, preferably IPv4. Only for a BGP setup
- * @param towardsTargets the addresses of this host to which the backends reply. Only for a BGP setup
- */
-record InterfacePlacement(
-        Map<IpAddress, String> clients,
-        Optional<IpAddress> own,
-        Map<IpAddress, Held> gateways,
-        Map<IpAddress, Held> sources,
-        Set<IpAddress> hairpins,
-        Set<IpAddress> routed,
-        Optional<IpAddress> routerId,
-        List<IpAddress> towardsTargets) {
+/** Describes how the addresses in a setup request relate to this host's interfaces and routes. */
+final class InterfacePlacement {
 
     private static final int LINK_LOCAL_PREFIX = 64;
 
+    /** Maps each VIP to the name of the interface on which its clients arrive. */
+    final Map<IpAddress, String> clients = new LinkedHashMap<>();
+    /** The local address from which this host reaches the other Weir node; empty if there is no other node. */
+    final Optional<IpAddress> own;
+    /** Maps each default gateway of the backends to this host's interface and address in that subnet. */
+    final Map<IpAddress, Held> gateways = new LinkedHashMap<>();
+    /** Like {@link #gateways}, for the NAT source addresses, except VIPs and those whose prefix BGP announces. */
+    final Map<IpAddress, Held> sources = new LinkedHashMap<>();
+    /** The BGP router id: an address of this host, preferably IPv4. Empty without BGP. */
+    final Optional<IpAddress> routerId;
+
+    private final SetupRequest request;
+    private final Network network;
+
     /** @throws SetupException if the request does not fit this host's interfaces and routes */
-    static InterfacePlacement of(SetupRequest request, Network network) {
-        RequestConflicts.refuse(request);
-        request.vips().forEach(vip -> requireHostAddress(vip, network, Part.VIPS));
-        request.gateways().forEach(gateway -> requireHostAddress(gateway, network, Part.GATEWAYS));
-        request.targets().forEach(target -> requireHostAddress(target.address(), network, Part.TARGETS));
-        request.peer().ifPresent(peer -> requireHostAddress(peer, network, Part.PEER));
-        Map<IpAddress, String> clients = new LinkedHashMap<>();
-        request.vips().forEach(vip -> clients.put(vip, request.clients().orElseGet(() -> clients(vip, network))));
-        clients.values().forEach(name -> requireAddress(name, network));
-        request.targets().forEach(target -> requireBackend(target, request, network));
-        Optional<IpAddress> own = request.peer().map(peer -> own(peer, request, network));
-        Map<IpAddress, Held> gateways = new LinkedHashMap<>();
+    InterfacePlacement(SetupRequest request, Network network) {
+        this.request = request;
+        this.network = network;
+        RequestConflicts conflicts = new RequestConflicts(request);
+        conflicts.refuse();
+        request.vips().forEach(vip -> requireHostAddress(vip, Part.VIPS));
+        request.gateways().forEach(gateway -> requireHostAddress(gateway, Part.GATEWAYS));
+        request.targets().forEach(target -> requireHostAddress(target.address(), Part.TARGETS));
+        request.peer().ifPresent(peer -> requireHostAddress(peer, Part.PEER));
+        request.vips().forEach(vip -> clients.put(vip, request.clients().orElseGet(() -> clientInterface(vip))));
+        clients.values().forEach(this::requireAddress);
+        request.targets().forEach(this::requireBackend);
+        own = request.peer().map(this::ownAddress);
         if (request.peer().isPresent() && request.mode() == Mode.NAT) {
-            families(request).forEach(family -> requireGateway(family, request));
-            request.gateways().forEach(gateway -> gateways.put(gateway, placeGateway(gateway, request, network)));
+            request.vips().forEach(vip -> requireGateway(request.backendFamily(vip)));
+            request.gateways().forEach(gateway -> gateways.put(gateway, placeGateway(gateway)));
         }
-        request.targets().forEach(target -> RequestConflicts.requireVip(target, request));
-        Set<IpAddress> hairpins = request.vips().stream()
-                .filter(vip -> request.mode() == Mode.NAT
-                        && request.targets(vip.family())
-                                .anyMatch(target -> !isHere(target, network)
-                                        && network.subnetOf(target.address())
-                                                .filter(held ->
-                                                        held.interfaceName().equals(clients.get(vip)))
-                                                .isPresent()))
-                .collect(Collectors.toSet());
+        request.targets().forEach(conflicts::requireVip);
         if (request.isPair() && request.mode() == Mode.FULL_NAT) {
-            request.vips().forEach(vip -> requireMovingSource(vip, clients, request, network));
+            request.vips().forEach(this::requireMovingSource);
         }
-        Set<IpAddress> routed = request.vips().stream()
-                .filter(vip -> request.targets(vip.family())
-                        .anyMatch(target -> target.zone().isEmpty()
-                                && network.subnetOf(target.address()).isEmpty()))
-                .collect(Collectors.toSet());
-        Optional<IpAddress> routerId = request.peering()
-                .flatMap(peering -> peering.routers().stream()
-                        .map(router -> besideRouter(router, network))
-                        .min(Comparator.naturalOrder()));
-        List<IpAddress> towardsTargets = families(request)
-                .flatMap(family -> request.targets(family)
-                        .flatMap(target -> towards(target.address(), request, network).stream())
-                        .limit(1))
-                .toList();
-        return new InterfacePlacement(
-                clients,
-                own,
-                gateways,
-                sources(request, own.filter(_ -> request.isPair()), network),
-                hairpins,
-                routed,
-                routerId,
-                towardsTargets);
+        routerId = request.routers().stream().map(this::besideRouter).min(Comparator.naturalOrder());
+        request.sources().forEach(this::placeSource);
+    }
+
+    /** Whether a VIP needs hairpin NAT, because its clients are on the same link as a backend. */
+    boolean needsHairpin(IpAddress vip) {
+        return request.mode() == Mode.NAT
+                && request.targets(vip.family())
+                        .filter(target -> !isOnThisHost(target))
+                        .flatMap(target -> network.subnetOf(target.address()).stream())
+                        .anyMatch(held -> held.interfaceName().equals(clients.get(vip)));
+    }
+
+    /** Whether any backend of a VIP is reached through a router. */
+    boolean isRouted(IpAddress vip) {
+        return request.targets(vip.family())
+                .anyMatch(target -> target.zone().isEmpty()
+                        && network.subnetOf(target.address()).isEmpty());
+    }
+
+    /** Returns the address of this host to which the backends of a family reply. */
+    Optional<IpAddress> towardsTargets(Family family) {
+        return request.targets(family)
+                .flatMap(target -> towards(target.address()).stream())
+                .findFirst();
     }
 
     /** The addresses of all load balancers, sorted so that every host computes the same order. */
-    List<IpAddress> nodes(SetupRequest request) {
+    List<IpAddress> nodes() {
         return Stream.concat(own.stream(), request.peers().stream()).sorted().toList();
     }
 
-    private static IpAddress besideRouter(IpAddress router, Network network) {
+    private IpAddress besideRouter(IpAddress router) {
         return network.subnetOf(router)
                 .map(Held::address)
-                .filter(own -> !own.equals(router))
+                .filter(address -> !address.equals(router))
                 .orElseThrow(
                         () -> new SetupException(
                                 "the router " + router
                                         + " is not directly connected to this host: name its address in one of this host's networks with --bgp"));
     }
 
-    private static Map<IpAddress, Held> sources(SetupRequest request, Optional<IpAddress> own, Network network) {
-        Map<IpAddress, Held> sources = new LinkedHashMap<>();
-        for (IpAddress source : request.sources()) {
-            requireHostAddress(source, network, Part.TARGETS);
-            if (own.equals(Optional.of(source))) {
-                throw new SetupException(
-                        source
-                                + " stays with this host: --source-address is an address that moves between the load balancers");
-            }
-            if (!request.vips().contains(source)
-                    && request.sourceNetworks().stream().noneMatch(prefix -> prefix.contains(source))) {
-                sources.put(
-                        source,
-                        network.subnetOf(source)
-                                .or(() -> routedByHook(source, request, network))
-                                .orElseThrow(() -> new SetupException("the source address " + source
-                                        + " is not in any network of this host: name a free address in the backends' network"
-                                        + (request.peering().isPresent()
-                                                ? ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28"
-                                                : ""))));
-            }
+    private void placeSource(IpAddress source) {
+        requireHostAddress(source, Part.TARGETS);
+        if (request.isPair() && own.equals(Optional.of(source))) {
+            throw new SetupException(source
+                    + " stays with this host: --source-address is an address that moves between the load balancers");
         }
-        return sources;
+        if (request.vips().contains(source)
+                || request.sourceNetworks().stream().anyMatch(prefix -> prefix.contains(source))) {
+            return;
+        }
+        String withBgp = ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28";
+        Held subnet = network.subnetOf(source)
+                .or(() -> routedByHook(source))
+                .orElseThrow(() -> new SetupException("the source address " + source
+                        + " is not in any network of this host: name a free address in the backends' network"
+                        + (request.usesBgp() ? withBgp : "")));
+        sources.put(source, subnet);
     }
 
-    /**
-     * Finds the interface for a NAT source address in a cloud. Returns empty unless {@code --address-hook} is given.
-     * Some clouds give each host only a /32, so no local subnet contains the source address. This method therefore uses
-     * a route lookup.
-     */
-    private static Optional<Held> routedByHook(IpAddress source, SetupRequest request, Network network) {
+    /** With --address-hook, finds a source address's interface by route, as some clouds give each host only a /32. */
+    private Optional<Held> routedByHook(IpAddress source) {
         return request.cloud()
                 .addressHook()
                 .flatMap(_ -> network.find(source)
@@ -149,31 +125,28 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself can be the source
-     * address if the backends are in the same address family and are reached through the VIP's interface. Otherwise the
-     * user must give a floating --source-address.
+     * Checks that a VRRP pair has a NAT source address that fails over. Without --source-address, that is a VIP of the
+     * backends' family, provided that the backends are reached through the VIP's interface.
      */
-    private static void requireMovingSource(
-            IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
+    private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);
-        request.targets(family)
-                .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == family))
-                .filter(target -> !interfaceOf(target, network)
-                        .equals(request.vipForBackends(vip).map(clients::get)))
-                .findFirst()
-                .ifPresent(target -> {
-                    throw new SetupException(
-                            "a pair needs an address that moves with the VIP and that " + target.scopedAddress()
-                                    + " can answer: name a free one of its network with --source-address");
-                });
+        if (request.sources().stream().anyMatch(source -> source.family() == family)) {
+            return;
+        }
+        for (Endpoint target : request.targets(family).toList()) {
+            if (!interfaceOf(target).equals(request.vipForBackends(vip).map(clients::get))) {
+                throw new SetupException("a pair needs an address that moves with the VIP and that "
+                        + target.scopedAddress() + " can answer: name a free one of its network with --source-address");
+            }
+        }
     }
 
     /** Returns the interface towards a backend. For a backend on this host, that is the interface with its address. */
-    private static Optional<String> interfaceOf(Endpoint target, Network network) {
+    private Optional<String> interfaceOf(Endpoint target) {
         return network.find(target.address()).map(Held::interfaceName).or(() -> network.interfaceTo(target));
     }
 
-    private static void requireHostAddress(IpAddress address, Network network, Part part) {
+    private void requireHostAddress(IpAddress address, Part part) {
         network.subnetOf(address).filter(held -> held.isReserved(address)).ifPresent(held -> {
             throw new SetupException(
                     address + " is the " + (address.equals(held.network().address()) ? "network" : "broadcast")
@@ -182,7 +155,7 @@ record InterfacePlacement(
         });
     }
 
-    private static void requireAddress(String interfaceName, Network network) {
+    private void requireAddress(String interfaceName) {
         if (network.addresses().stream().noneMatch(held -> held.interfaceName().equals(interfaceName))) {
             throw new SetupException(
                     "the interface " + interfaceName + " has no address: bring it up first, or name"
@@ -191,9 +164,9 @@ record InterfacePlacement(
         }
     }
 
-    private static void requireBackend(Endpoint target, SetupRequest request, Network network) {
-        if (!isHere(target, network)) {
-            requireRoute(target, network);
+    private void requireBackend(Endpoint target) {
+        if (!isOnThisHost(target)) {
+            requireRoute(target);
         } else if (request.peer().isPresent() && target.address().isLoopback()) {
             throw new SetupException(
                     "the other load balancer cannot reach the backend " + target.address()
@@ -208,11 +181,11 @@ record InterfacePlacement(
         }
     }
 
-    private static boolean isHere(Endpoint target, Network network) {
+    private boolean isOnThisHost(Endpoint target) {
         return target.address().isLoopback() || network.holds(target.address());
     }
 
-    private static void requireRoute(Endpoint target, Network network) {
+    private void requireRoute(Endpoint target) {
         if (target.address().isLinkLocal() && target.zone().isEmpty()) {
             throw new SetupException(
                     "the backend " + target.address() + " is link-local: add its interface, as in " + target.address()
@@ -227,12 +200,8 @@ record InterfacePlacement(
         }
     }
 
-    private static Stream<Family> families(SetupRequest request) {
-        return request.vips().stream().map(request::backendFamily).distinct();
-    }
-
     /** Finds the interface on which a VIP's clients arrive. Tries the local subnets first, and then a route lookup. */
-    private static String clients(IpAddress vip, Network network) {
+    private String clientInterface(IpAddress vip) {
         return network.subnetOf(vip)
                 .or(() -> network.find(vip))
                 .map(Held::interfaceName)
@@ -245,26 +214,24 @@ record InterfacePlacement(
     }
 
     /** Returns this host's source address for traffic to the peer. VIPs and floating gateways are never chosen. */
-    private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
+    private IpAddress ownAddress(IpAddress peer) {
         if (network.holds(peer)) {
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
-        return towards(peer, request, network)
+        return towards(peer)
                 .orElseThrow(() -> new SetupException(
                         "this host has no address of its own towards its peer " + peer
                                 + ": give its interface one, beside the VIPs",
                         Part.PEER));
     }
 
-    private static Optional<IpAddress> towards(IpAddress other, SetupRequest request, Network network) {
-        return network.addressTowards(
-                other,
-                Stream.concat(request.vips().stream(), request.gateways().stream())
-                        .toList());
+    private Optional<IpAddress> towards(IpAddress other) {
+        Stream<IpAddress> floating = Stream.concat(request.vips().stream(), request.gateways().stream());
+        return network.addressTowards(other, floating.toList());
     }
 
-    private static void requireGateway(Family family, SetupRequest request) {
+    private void requireGateway(Family family) {
         if (request.gateways().stream().noneMatch(gateway -> gateway.family() == family)) {
             Endpoint target = request.targets(family).findFirst().orElseThrow();
             throw new SetupException(
@@ -275,7 +242,7 @@ record InterfacePlacement(
     }
 
     /** Finds the interface for a gateway address. A link-local gateway gets the interface towards the backends. */
-    private static Held placeGateway(IpAddress gateway, SetupRequest request, Network network) {
+    private Held placeGateway(IpAddress gateway) {
         if (gateway.isLinkLocal()) {
             return request.targets(gateway.family())
                     .flatMap(target -> network.interfaceTo(target).stream())

@@ -24,10 +24,7 @@ public interface Network {
     /** Returns the outgoing interface for an address; empty if there is no route or the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
-    /**
-     * Returns the outgoing interface for a target: the target's IPv6 zone if it has one, otherwise the interface
-     * from the routing table.
-     */
+    /** Returns the outgoing interface for a target: its IPv6 zone, or else the interface from the routing table. */
     default Optional<String> interfaceTo(Endpoint target) {
         return target.zone().or(() -> interfaceTo(target.address()));
     }
@@ -67,13 +64,10 @@ public interface Network {
         return find(address).isPresent();
     }
 
-    /**
-     * Returns the local address from which to reach {@code other}. Never returns an address from {@code moving}, which
-     * lists the floating addresses.
-     */
-    default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {
+    /** Returns the local address from which to reach {@code other}, but never one of the floating addresses. */
+    default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> floating) {
         List<Held> fixed = addresses().stream()
-                .filter(held -> !moving.contains(held.address()))
+                .filter(held -> !floating.contains(held.address()))
                 .toList();
         return fixed.stream()
                 .filter(held -> held.hasNeighbours() && held.network().contains(other))
@@ -92,10 +86,7 @@ public interface Network {
             return network.prefixLength() < address.family().bits();
         }
 
-        /**
-         * Whether {@code member} is the network address or the broadcast address of this IPv4 subnet. A /31 has neither
-         * (RFC 3021).
-         */
+        /** Whether an address is this IPv4 subnet's network or broadcast address. A /31 has neither (RFC 3021). */
         public boolean isReserved(IpAddress member) {
             if (member.family() != IpAddress.Family.V4 || network.prefixLength() >= 31) {
                 return false;

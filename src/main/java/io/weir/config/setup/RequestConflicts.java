@@ -9,20 +9,18 @@ import java.util.List;
 import java.util.Optional;
 
 /** Checks that the options of a setup request are consistent with each other, without examining the host. */
-final class RequestConflicts {
+record RequestConflicts(SetupRequest request) {
 
     static final String NODES_AS_BACKENDS =
             "setup accepts load balancers as backends only with --mode full-nat and without --bgp";
 
-    private RequestConflicts() {}
-
     /** Throws a {@link SetupException} that describes the first conflict in the request and how to fix it. */
-    static void refuse(SetupRequest request) {
-        request.vips().forEach(vip -> requireTarget(vip, request));
-        refuseCloud(request);
-        request.peering().ifPresent(peering -> refusePeering(peering, request));
+    void refuse() {
+        request.vips().forEach(this::requireTarget);
+        refuseCloud();
+        request.peering().ifPresent(this::refusePeering);
         if (request.unicast()) {
-            refuseUnicast(request);
+            refuseUnicast();
         }
         if (request.mode() != Mode.NAT && !request.gateways().isEmpty()) {
             throw new SetupException("in this mode the backends keep their default gateway: leave --gateway out");
@@ -30,65 +28,39 @@ final class RequestConflicts {
         if (request.mode() != Mode.FULL_NAT && !request.sources().isEmpty()) {
             throw new SetupException("--source-address goes with --mode full-nat");
         }
-        request.targets().stream()
-                .filter(target -> request.mode() == Mode.DSR
-                        && target.hasPort()
-                        && !request.ports().equals(List.of(String.valueOf(target.port()))))
-                .findFirst()
-                .ifPresent(target -> {
-                    throw new SetupException("with --mode dsr the port is not translated, but " + target
-                            + " has another one than the VIP: give both the same");
-                });
-        List<IpAddress> targets =
-                request.targets().stream().map(Endpoint::address).toList();
-        refuseShared(request.sources(), targets, "a backend: --source-address is an address of the load balancer");
-        refuseShared(
-                request.sources(),
-                request.peer().stream().toList(),
-                "the peer's own: --source-address is an address that moves between the load balancers");
+        for (Endpoint target : request.targets()) {
+            boolean changesPort = target.hasPort() && !request.ports().equals(List.of(String.valueOf(target.port())));
+            if (request.mode() == Mode.DSR && changesPort) {
+                throw new SetupException("with --mode dsr the port is not translated, but " + target
+                        + " has another one than the VIP: give both the same");
+            }
+        }
+        String floating = " is an address that moves between the load balancers";
+        String peer = "--peer is the other load balancer's own address";
+        refuseShared(request.sources(), Part.TARGETS, "a backend: --source-address is an address of the load balancer");
+        refuseShared(request.sources(), Part.PEER, "the peer's own: --source-address" + floating);
         refuseShared(
                 request.vips(),
-                targets,
+                Part.TARGETS,
                 "a VIP and a backend: name the backend's own address with --target",
                 Part.TARGETS,
                 Part.VIPS);
-        request.peer().map(List::of).ifPresent(peer -> {
-            refuseShared(
-                    peer,
-                    request.vips(),
-                    "a VIP, which moves: --peer is the other load balancer's own address",
-                    Part.PEER,
-                    Part.VIPS);
-            refuseShared(
-                    peer,
-                    request.gateways(),
-                    "the backends' gateway, which moves: --peer is the other load balancer's own address",
-                    Part.PEER,
-                    Part.GATEWAYS);
-            refuseShared(
-                    peer,
-                    request.allowsNodesAsBackends() ? List.of() : targets,
-                    "a backend and the other load balancer (--peer): " + NODES_AS_BACKENDS,
-                    Part.PEER,
-                    Part.TARGETS);
-        });
-        refuseShared(
-                request.gateways(),
-                request.vips(),
-                "a VIP: the backends' default gateway needs an address of its own, --gateway",
+        refuseOverlap(Part.PEER, Part.VIPS, "a VIP, which moves: " + peer);
+        refuseOverlap(Part.PEER, Part.GATEWAYS, "the backends' gateway, which moves: " + peer);
+        if (!request.allowsNodesAsBackends()) {
+            refuseOverlap(
+                    Part.PEER, Part.TARGETS, "a backend and the other load balancer (--peer): " + NODES_AS_BACKENDS);
+        }
+        refuseOverlap(
                 Part.GATEWAYS,
-                Part.VIPS);
-        refuseShared(
-                request.gateways(),
-                targets,
-                "a backend: --gateway is an address that moves between the load balancers",
-                Part.GATEWAYS,
-                Part.TARGETS);
+                Part.VIPS,
+                "a VIP: the backends' default gateway needs an address of its own, --gateway");
+        refuseOverlap(Part.GATEWAYS, Part.TARGETS, "a backend: --gateway" + floating);
     }
 
-    private static void refuseCloud(SetupRequest request) {
+    private void refuseCloud() {
         boolean hasHook = request.cloud().addressHook().isPresent();
-        if (hasHook && request.peering().isPresent()) {
+        if (hasHook && request.usesBgp()) {
             throw new SetupException(
                     "--address-hook routes the VIPs to one node, and --bgp to all: leave one of them out");
         }
@@ -102,7 +74,7 @@ final class RequestConflicts {
         }
     }
 
-    private static void refusePeering(SetupRequest.Peering peering, SetupRequest request) {
+    private void refusePeering(SetupRequest.Peering peering) {
         if (request.mode() == Mode.NAT) {
             throw new SetupException(
                     "with --bgp, replies would not return through the node that got the request: add --mode dsr or --mode full-nat");
@@ -110,29 +82,41 @@ final class RequestConflicts {
         if (request.unicast()) {
             throw new SetupException("--unicast is for VRRP, and --bgp takes its place: leave it out");
         }
-        request.vips().stream()
-                .filter(vip -> peering.routers().stream().noneMatch(router -> router.family() == vip.family()))
-                .findFirst()
-                .ifPresent(vip -> {
-                    throw new SetupException(
-                            "no router would learn the route to " + vip + ": name one by its " + name(vip.family())
-                                    + " address with --bgp",
-                            Part.VIPS);
-                });
+        for (IpAddress vip : request.vips()) {
+            if (peering.routers().stream().noneMatch(router -> router.family() == vip.family())) {
+                String advice = "name one by its " + name(vip.family()) + " address with --bgp";
+                throw new SetupException("no router would learn the route to " + vip + ": " + advice, Part.VIPS);
+            }
+        }
         refuseShared(
                 request.sources(),
-                request.vips(),
+                Part.VIPS,
                 "a VIP, which all nodes have: with --bgp, --source-address is an address of this node alone");
     }
 
-    private static void refuseShared(List<IpAddress> some, List<IpAddress> others, String what, Part... parts) {
-        Optional<IpAddress> shared = some.stream().filter(others::contains).findFirst();
+    private List<IpAddress> addresses(Part part) {
+        return switch (part) {
+            case VIPS -> request.vips();
+            case TARGETS -> request.targets().stream().map(Endpoint::address).toList();
+            case PEER -> request.peer().stream().toList();
+            case GATEWAYS -> request.gateways();
+            case PORTS, PROTOCOL, INTERFACE -> List.of();
+        };
+    }
+
+    private void refuseOverlap(Part one, Part other, String what) {
+        refuseShared(addresses(one), other, what, one, other);
+    }
+
+    private void refuseShared(List<IpAddress> some, Part other, String what, Part... parts) {
+        Optional<IpAddress> shared =
+                some.stream().filter(addresses(other)::contains).findFirst();
         if (shared.isPresent()) {
             throw new SetupException(shared.get() + " is " + what, parts);
         }
     }
 
-    private static void requireTarget(IpAddress vip, SetupRequest request) {
+    private void requireTarget(IpAddress vip) {
         if (request.targets(request.backendFamily(vip)).findAny().isEmpty()) {
             throw new SetupException(
                     "clients of " + vip + " need a backend with an " + name(vip.family())
@@ -143,7 +127,7 @@ final class RequestConflicts {
     }
 
     /** Validates a unicast VRRP request. VRRP requires at least one VIP in the same address family as the peer. */
-    private static void refuseUnicast(SetupRequest request) {
+    private void refuseUnicast() {
         IpAddress peer = request.peer()
                 .orElseThrow(() -> new SetupException(
                         "--unicast is for a pair: name the other load balancer with --peer, or leave it out",
@@ -158,7 +142,7 @@ final class RequestConflicts {
     }
 
     /** @throws SetupException if a backend would get no clients because of its address family */
-    static void requireVip(Endpoint target, SetupRequest request) {
+    void requireVip(Endpoint target) {
         Family family = target.address().family();
         if (request.vips().stream().noneMatch(vip -> request.backendFamily(vip) == family)) {
             throw new SetupException(

@@ -59,9 +59,7 @@ public final class RoutedSources {
     }
 
     private Stream<IpAddress> routers(IpAddress.Family family) {
-        return request.peering().stream()
-                .flatMap(peering -> peering.routers().stream())
-                .filter(router -> router.family() == family);
+        return request.routers().stream().filter(router -> router.family() == family);
     }
 
     private boolean carriesReplies(IpAddress router) {
@@ -81,9 +79,8 @@ public final class RoutedSources {
         if (!carriesReplies(router)) {
             return " && net !~ [ " + prefixes + " ]";
         }
-        boolean carriesClients = network.interfaceTo(router)
-                .filter(place.clients()::containsValue)
-                .isPresent();
+        boolean carriesClients =
+                network.interfaceTo(router).filter(place.clients::containsValue).isPresent();
         return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
     }
 
@@ -91,14 +88,13 @@ public final class RoutedSources {
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         for (Cidr prefix : request.sourceNetworks()) {
+            String routers = routers(prefix.address().family())
+                    .filter(this::carriesReplies)
+                    .map(IpAddress::toString)
+                    .collect(Collectors.joining(" and "));
             notes.addAll(List.of(
                     "Requirements for the source network " + prefix + ":",
-                    "  - "
-                            + routers(prefix.address().family())
-                                    .filter(this::carriesReplies)
-                                    .map(IpAddress::toString)
-                                    .collect(Collectors.joining(" and "))
-                            + " must accept this prefix and the host routes in it from every node",
+                    "  - " + routers + " must accept this prefix and the host routes in it from every node",
                     "  - the backends must reach it through a router, and must not follow ICMP redirects to a node",
                     "  - each node needs an address of its own in it, and no other host may use it"));
         }
@@ -107,7 +103,7 @@ public final class RoutedSources {
                         .noneMatch(prefix -> prefix.address().family() == request.backendFamily(vip)));
         if (hasFixedSource
                 && request.mode() == Mode.FULL_NAT
-                && request.peering().isPresent()
+                && request.usesBgp()
                 && request.peer().isPresent()) {
             notes.add("warning: connections will end with the node that opened them. To keep them, give each node an"
                     + " address of an unused prefix in each address family, as in --source-address 10.9.0.1/28");

@@ -30,7 +30,7 @@ public final class Setup {
 
     /** Plans the setup. Throws {@link SetupException} if the request is inconsistent or does not fit this host. */
     public static Setup of(SetupRequest request, Network network) {
-        return new Setup(request, InterfacePlacement.of(request, network), network, false);
+        return new Setup(request, new InterfacePlacement(request, network), network, false);
     }
 
     /** Returns a copy in which the cluster replicates configuration changes ({@code :revisions}). */
@@ -39,13 +39,13 @@ public final class Setup {
     }
 
     public String configuration() {
-        return ConfigurationDraft.of(request, place, isShared, options(place.nodes(request)));
+        return new ConfigurationDraft(request, place).text(isShared, options(place.nodes()));
     }
 
     /** Adapts a peer's configuration text to this host, by putting in this host's NAT source addresses. */
     public String configuration(String ofPeer) {
         return withSourcesKey(
-                ofPeer, ConfigurationDraft.ownSources(request, place).strip());
+                ofPeer, new ConfigurationDraft(request, place).ownSources().strip());
     }
 
     /** Replaces the source addresses in a peer's configuration text with {@code own}, unless that list is empty. */
@@ -63,9 +63,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the command-line options with which {@code weir setup} generated this configuration. Setup records them
-     * in a comment. The recorded list of peers includes the node on which setup ran. Returns empty for a hand-written
-     * configuration.
+     * Returns the options of {@code weir setup} that a comment in a generated configuration records; empty for a
+     * hand-written one. The recorded peers include the node on which setup ran.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -80,9 +79,7 @@ public final class Setup {
 
     /** Returns the text of {@code keepalived.conf}; empty unless the setup is for a VRRP pair. */
     public Optional<String> keepalived() {
-        return request.peer()
-                .filter(_ -> request.isPair())
-                .map(_ -> KeepalivedDraft.of(request, place, network, isShared));
+        return request.isPair() ? Optional.of(KeepalivedDraft.of(request, place, network, isShared)) : Optional.empty();
     }
 
     /** Suggests {@code --vm-timers} if this host is a virtual machine in a pair and the option is not set. */
@@ -92,12 +89,9 @@ public final class Setup {
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 
-    /**
-     * Warns about NAT source addresses that are already in use. Skips the ARP check in a cloud, because a cloud network
-     * may answer ARP requests even for unused addresses.
-     */
+    /** Warns about NAT source addresses that are in use. Sends no ARP in a cloud, which may answer for any address. */
     public List<String> sourceWarnings() {
-        return place.sources().keySet().stream()
+        return place.sources.keySet().stream()
                 .flatMap(source -> SourceWarnings.fixed(source, network)
                         .filter(_ -> request.isPair())
                         .or(() -> Optional.of(source)
@@ -109,8 +103,7 @@ public final class Setup {
 
     /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
-        return request.peering()
-                .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow(), routedSources));
+        return request.peering().map(peering -> BirdDraft.of(peering, place.routerId.orElseThrow(), routedSources));
     }
 
     /**
@@ -141,8 +134,8 @@ public final class Setup {
 
     /** Returns the VIPs and NAT source addresses to add, each with its interface; empty if keepalived adds them. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
-        Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
-        place.sources().forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
+        Map<IpAddress, String> wanted = new LinkedHashMap<>(request.usesBgp() ? Map.of() : place.clients);
+        place.sources.forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
         return wanted.entrySet().stream().filter(_ -> !request.isPair());
     }
 
@@ -156,11 +149,9 @@ public final class Setup {
 
     /** Returns the {@code weir setup} options for the peer host. Omits interface names, which may differ there. */
     public Optional<String> optionsOfPeer() {
-        return place.own()
-                .map(own -> options(Stream.concat(
-                                        Stream.of(own), request.peers().stream().skip(1))
-                                .toList())
-                        + RoutedSources.placeholders(request.sourceNetworks()));
+        Stream<IpAddress> peers =
+                Stream.concat(place.own.stream(), request.peers().stream().skip(1));
+        return place.own.map(_ -> options(peers.toList()) + RoutedSources.placeholders(request.sourceNetworks()));
     }
 
     private String options(List<IpAddress> peers) {

@@ -77,24 +77,28 @@ public record SetupRequest(
         return targets.stream().filter(target -> target.address().family() == family);
     }
 
+    List<IpAddress> routers() {
+        return peering.map(Peering::routers).orElse(List.of());
+    }
+
+    boolean usesBgp() {
+        return peering.isPresent();
+    }
+
     /** Whether the VIPs move between this host and its peer by VRRP. */
     public boolean isPair() {
         return peer.isPresent() && peering.isEmpty();
     }
 
     /**
-     * Whether the two nodes of a failover pair may also serve as backends. Setup supports this only in full NAT mode,
-     * because it does not generate the settings that the other modes need. Plain NAT would need a route for the replies
-     * of the backup node. Direct server return would need the VIP on the backup node.
+     * Whether the nodes of a pair may also be backends. Setup does not generate what the other modes would need on the
+     * backup node: a route for its replies in plain NAT, or the VIP in direct server return.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
     }
 
-    /**
-     * Returns the address family of a VIP's backends. Normally this is the VIP's own family. In full NAT, it is the
-     * other family if all backends belong to the other family.
-     */
+    /** Returns the family of a VIP's backends: the VIP's own, unless full NAT has backends only in the other one. */
     IpAddress.Family backendFamily(IpAddress vip) {
         List<IpAddress.Family> families =
                 targets.stream().map(target -> target.address().family()).toList();
@@ -103,10 +107,7 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /**
-     * Returns {@code vip} if its backends have the same address family. Otherwise returns a VIP that has the address
-     * family of those backends, if there is one.
-     */
+    /** Returns a VIP in the address family of the backends of {@code vip}, preferably {@code vip} itself. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -23,10 +23,7 @@ public final class SourceWarnings {
 
     private SourceWarnings() {}
 
-    /**
-     * Warns once about each source address that is outside a server's subnet. The server would need an extra route to
-     * reply to such an address.
-     */
+    /** Warns once about each source address outside a server's subnet, to which the server needs an extra route. */
     public static List<String> outsideSubnet(Desired desired, Network network) {
         Map<IpAddress, String> warnings = new LinkedHashMap<>();
         for (Proxy proxy : desired.proxies()) {
@@ -43,9 +40,7 @@ public final class SourceWarnings {
         return List.copyOf(warnings.values());
     }
 
-    /**
-     * Whether a source address is routed to this host automatically, by BGP or by the {@code :address-hook} command.
-     */
+    /** Whether BGP or the {@code :address-hook} command routes a source address to this host. */
     private static boolean isRouted(IpAddress source, Settings settings, Network network) {
         return settings.isInSourceNetwork(source)
                 || (settings.addressHook().isPresent()
@@ -87,9 +82,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is a permanent address of this host. In a failover pair, the source address must be
-     * free to move between the two nodes. A /32 or /128 address causes no warning, because floating addresses are added
-     * in that form.
+     * Warns if the source address is a permanent address of this host, and so cannot move within a pair. A /32 or /128
+     * causes no warning, because floating addresses are added in that form.
      */
     static Optional<String> fixed(IpAddress source, Network network) {
         return network.addresses().stream()

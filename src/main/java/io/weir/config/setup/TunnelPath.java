@@ -47,10 +47,9 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
             throw new UncheckedIOException("cannot read this host's interfaces", failed);
         }
         proxy.sourceAddresses(settings).forEach(source -> senders.add(Cidr.of(source)));
-        settings.control()
-                .cluster()
-                .seeds()
-                .forEach(seed -> IpAddress.tryParse(seed.host()).map(Cidr::of).ifPresent(senders::add));
+        for (var seed : settings.control().cluster().seeds()) {
+            IpAddress.tryParse(seed.host()).map(Cidr::of).ifPresent(senders::add);
+        }
         senders.removeIf(sender -> sender.address().isLinkLocal()
                 || sender.address().isLoopback()
                 || proxy.listen().addresses().stream().map(Cidr::of).anyMatch(sender::equals));

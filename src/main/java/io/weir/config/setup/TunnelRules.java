@@ -7,6 +7,7 @@ import io.weir.model.IpAddress.Family;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Generates the nftables rules for a server at the end of a tunnel. A tunnel device decapsulates packets from any
@@ -32,12 +33,7 @@ final class TunnelRules {
         List<String> commands = new ArrayList<>(List.of(
                 "command -v nft >/dev/null || { echo \"the tunnel needs nft: install nftables\" >&2; exit 1; }",
                 "nft \"add table " + TABLE + "; add chain " + TABLE + " senders\"",
-                chain(
-                        own,
-                        "",
-                        draft.tunnels().stream()
-                                .map(outer -> accept(outer, draft.path()))
-                                .toList()),
+                chain(own, "", draft.tunnels().stream().map(outer -> accept(outer, draft.path()))),
                 "nft list chain %s senders | grep -qx \"[[:space:]]*jump %s\" || nft add rule %1$s senders jump %s"
                         .formatted(TABLE, own.replace(".", "[.]"), own)));
         int guePort = draft.directReturn().guePort();
@@ -56,9 +52,7 @@ final class TunnelRules {
             }
         }
         commands.add(chain(
-                "mss_" + draft.proxy(),
-                hook("output"),
-                draft.vips().stream().map(vip -> clamp(vip, draft)).toList()));
+                "mss_" + draft.proxy(), hook("output"), draft.vips().stream().map(vip -> clamp(vip, draft))));
         return commands;
     }
 
@@ -71,7 +65,7 @@ final class TunnelRules {
     private static String onlyFromSenders(Family outer, String name, String match) {
         String family = outer == Family.V4 ? "ipv4" : "ipv6";
         String tunnel = "meta nfproto " + family + " " + match;
-        return chain(family + "_" + name, hook("input"), List.of(tunnel + " jump senders", tunnel + " counter drop"));
+        return chain(family + "_" + name, hook("input"), Stream.of(tunnel + " jump senders", tunnel + " counter drop"));
     }
 
     /** Returns the rule that lowers the TCP MSS to fit the tunnel. The rule never raises an MSS. */
@@ -83,10 +77,9 @@ final class TunnelRules {
     }
 
     /** Creates or replaces a chain in one transaction. */
-    private static String chain(String name, String hook, List<String> rules) {
+    private static String chain(String name, String hook, Stream<String> rules) {
         String chain = TABLE + " " + name;
-        return rules.stream()
-                .map(rule -> "; add rule " + chain + " " + rule)
+        return rules.map(rule -> "; add rule " + chain + " " + rule)
                 .collect(Collectors.joining("", "nft \"add chain " + chain + hook + "; flush chain " + chain, "\""));
     }
 
