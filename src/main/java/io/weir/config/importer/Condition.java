@@ -16,11 +16,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /**
-     * The maximum number of names or prefixes in a key set. A larger set is not added to {@code keySets}, because
-     * indexing it could take too much memory. {@link RuleList} stores one index entry for each key of each rule, and
-     * many rules may share one long list of keys.
-     */
+    /** Larger key sets are not indexed, to save memory: many rules may share a set, and each indexes every key. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import java.util.EnumMap;
+import io.weir.config.schema.Keyword;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** The programs whose files can be imported. Each constant is named after the program and its systemd unit. */
 public enum Dialect {
@@ -26,7 +23,7 @@ public enum Dialect {
     }
 
     public String program() {
-        return name().toLowerCase(Locale.ROOT);
+        return Keyword.nameOf(this);
     }
 
     /** Detects which program a file is for, by counting the lines that are typical of each program. */
@@ -37,18 +34,16 @@ public enum Dialect {
                 .filter(line -> !line.isEmpty())
                 .limit(2000)
                 .toList();
-        Map<Dialect, Long> counts = new EnumMap<>(Dialect.class);
-        Stream.of(values())
-                .forEach(dialect -> counts.put(
-                        dialect,
-                        lines.stream()
-                                .filter(dialect.typical.asMatchPredicate())
-                                .count()));
-        return counts.entrySet().stream()
-                .filter(count -> count.getValue() > 0)
-                .max(Map.Entry.comparingByValue())
-                .map(Map.Entry::getKey)
-                .or(() -> Optional.of(KEEPALIVED)
-                        .filter(_ -> lines.stream().anyMatch(line -> line.startsWith("include"))));
+        Dialect best = lines.stream().anyMatch(line -> line.startsWith("include")) ? KEEPALIVED : null;
+        long bestCount = 0;
+        for (Dialect dialect : values()) {
+            long count =
+                    lines.stream().filter(dialect.typical.asMatchPredicate()).count();
+            if (count > bestCount) {
+                best = dialect;
+                bestCount = count;
+            }
+        }
+        return Optional.ofNullable(best);
     }
 }

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A statement in a keepalived, HAProxy or nginx file: a keyword, its values and an optional nested block. */
+/**
+ * A statement in a keepalived, HAProxy or nginx file: a keyword, its values and an optional nested block. A directive
+ * reports its own problems to the {@link Remarks} of its import.
+ */
 public final class Directive {
 
     private static final int EXCERPT = 70;
@@ -16,13 +21,21 @@ public final class Directive {
     public final List<String> words;
     public final List<Directive> block = new ArrayList<>();
 
-    Directive(Line line, List<String> words) {
+    private final Remarks remarks;
+
+    Directive(Remarks remarks, Line line, List<String> words) {
+        this.remarks = remarks;
         this.line = line;
         this.words = List.copyOf(words);
     }
 
     public String keyword() {
         return words.getFirst();
+    }
+
+    /** Whether the keyword matches a constant regular expression. */
+    boolean is(String keywords) {
+        return Patterns.matches(keyword(), keywords);
     }
 
     /** Returns the word at this index. The keyword has index 0. */
@@ -74,7 +87,7 @@ public final class Directive {
         try {
             return IpAddress.parse(
                     word.startsWith("[") && word.endsWith("]") ? word.substring(1, word.length() - 1) : word);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException invalid) {
             throw refusal("'" + word + "' is no IP address");
         }
     }
@@ -83,8 +96,63 @@ public final class Directive {
         return block.stream().filter(inner -> inner.keyword().equals(keyword));
     }
 
+    boolean has(String keyword) {
+        return all(keyword).findAny().isPresent();
+    }
+
+    /** Returns the directives whose keywords match a constant regular expression. */
+    static List<Directive> select(List<Directive> directives, String keywords) {
+        return directives.stream().filter(directive -> directive.is(keywords)).toList();
+    }
+
+    /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */
+    static void readEach(List<Directive> directives, Consumer<Directive> reader) {
+        directives.forEach(directive -> directive.read(() -> reader.accept(directive)));
+    }
+
+    /** Runs the conversion of this directive, and records its error instead of throwing it. */
+    void read(Runnable reader) {
+        try {
+            reader.run();
+        } catch (InvalidInput refusal) {
+            remarks.refused(refusal);
+        } catch (Unsupported unsupported) {
+            breaks(String.valueOf(unsupported.getMessage()));
+        }
+    }
+
+    /** Warns that Weir behaves differently from this directive. */
+    void differs(String text) {
+        remarks.add(this, Remarks.Severity.DIFFERS, text);
+    }
+
+    void differs(Effect effect, String text) {
+        differs(text);
+        remarks.affects(this, effect);
+    }
+
+    /** Reports the error that Weir cannot reproduce this directive. */
+    void breaks(String text) {
+        remarks.add(this, Remarks.Severity.BREAKS, text);
+        remarks.affects(this, Effect.ANYTHING);
+    }
+
+    void reportUnknown() {
+        breaks(
+                "this is unknown to the importer, and may affect routing or security; look up what it does, and remove it if that is not needed");
+    }
+
+    /** Lists this directive among those that have no meaning for Weir. */
+    void ignore() {
+        remarks.ignored.add(this);
+    }
+
     InvalidInput refusal(String cause) {
         return new InvalidInput(line, cause);
+    }
+
+    InvalidInput unclosed() {
+        return refusal("the file ends before the '}' of this " + keyword());
     }
 
     /** The start of the directive, to identify it in messages. */

@@ -58,41 +58,35 @@ final class Draft {
             Function<ImportedListener, Routing> routings,
             Map<String, String> options,
             Map<Path, Set<Cidr>> lists) {
-        record Alike(Routing routing, String device, Set<Object> wildcards, boolean isLoopback) {}
-        Map<Alike, List<ImportedListener>> groups = new LinkedHashMap<>();
+        record ProxyKey(Routing routing, String device, Set<Object> wildcards, boolean isLoopback) {}
+        Map<ProxyKey, List<ImportedListener>> groups = new LinkedHashMap<>();
         for (ImportedListener listener : listeners) {
-            remarks.read(listener.origin(), () -> {
+            listener.origin().read(() -> {
                 Routing routing = routings.apply(listener);
                 if (routing.pools().isEmpty()) {
                     throw new Unsupported(
                             "no imported rule sends this service's clients to a server, so it is left out; see the other remarks, or remove it");
                 }
                 requireFamily(listener, routing, options);
-                Alike alike = new Alike(
-                        routing,
-                        listener.device(),
-                        wildcards(listener, listeners),
-                        listener.address().isLoopback());
-                groups.computeIfAbsent(alike, _ -> new ArrayList<>()).add(listener);
+                boolean isLoopback = listener.address().isLoopback();
+                ProxyKey key = new ProxyKey(routing, listener.device(), wildcards(listener, listeners), isLoopback);
+                groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(listener);
             });
         }
-        groups.forEach((alike, group) -> listenerGroups(group, alike.routing())
+        groups.forEach((key, group) -> listenerGroups(group, key.routing())
                 .forEach(some -> services.add(
-                        new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
+                        new Service(origin, Forms.unique(name, serviceNames), some, key.routing(), options, lists))));
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) on which the imported configuration serves this listener's
-     * ports. Empty if the listener has a specific address.
-     *
-     * <p>A Weir proxy serves the same address families on all its ports. So two listeners can be merged into one proxy
-     * only if this method returns the same result for both.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) on which a wildcard listener's ports are served. Listeners
+     * can share a proxy only if these are equal, because a proxy serves the same address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
-        return !listener.address().isUnspecified()
+        return !listener.isWildcard()
                 ? Set.of()
                 : all.stream()
-                        .filter(other -> other.address().isUnspecified()
+                        .filter(other -> other.isWildcard()
                                 && other.ports().equals(listener.ports())
                                 && other.protocol() == listener.protocol()
                                 && other.device().equals(listener.device()))
@@ -101,7 +95,7 @@ final class Draft {
     }
 
     /** Reports a mismatch of address families, such as an IPv6 listener whose clients cannot reach IPv4 servers. */
-    private void requireFamily(ImportedListener listener, Routing routing, Map<String, String> options) {
+    private static void requireFamily(ImportedListener listener, Routing routing, Map<String, String> options) {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
         boolean translates = routing.pools().stream()
@@ -116,11 +110,10 @@ final class Draft {
                     + " servers, and there is none; name the servers' " + clients
                     + " addresses too, or remove this listener");
         }
-        List<Server> servers =
-                pools.stream().flatMap(pool -> pool.servers.stream()).toList();
+        List<Server> servers = Pool.servers(pools).toList();
+        Directive origin = listener.origin();
         if (!servers.stream().allMatch(server -> server.mayServe(family))) {
-            remarks.differs(
-                    listener.origin(),
+            origin.differs(
                     Effect.clientsOf(family),
                     "Weir sends " + clients + " clients only to " + clients + " servers"
                             + (translates ? " if there are any" : "")
@@ -129,8 +122,7 @@ final class Draft {
         } else if (!translates
                 && family == IpAddress.Family.V6
                 && servers.stream().anyMatch(Server::isNamed)) {
-            remarks.differs(
-                    listener.origin(),
+            origin.differs(
                     Effect.IPV6_CLIENTS,
                     "IPv6 clients reach only servers whose names have IPv6 addresses; check this before you switch");
         }
@@ -142,25 +134,25 @@ final class Draft {
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
-        boolean mapsPorts = routing.pools().stream()
-                .flatMap(pool -> pool.servers.stream())
-                .anyMatch(server -> server.portOffset != 0);
-        Map<Object, List<ImportedListener>> byPlace = new LinkedHashMap<>();
-        listeners.forEach(one -> byPlace.computeIfAbsent(
-                        List.of(one.address().isUnspecified() ? ImportedListener.ANY_V4 : one.address(), one.ports()),
-                        _ -> new ArrayList<>())
-                .add(one));
-        Collection<List<ImportedListener>> byAddress = merged(
-                byPlace.values(),
+        boolean mapsPorts = Pool.servers(routing.pools()).anyMatch(server -> server.portOffset != 0);
+        var byPlace = merged(
+                listeners.stream().map(List::of).toList(),
+                some -> List.of(address(some), some.getFirst().ports()));
+        var byAddress = merged(
+                byPlace,
                 some -> List.of(
-                        some.getFirst().address().isUnspecified()
-                                ? ImportedListener.ANY_V4
-                                : some.getFirst().address(),
+                        address(some),
                         setOf(some, ImportedListener::protocol),
                         mapsPorts ? some.getFirst().ports() : ""));
         return merged(
                 byAddress,
                 some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
+    }
+
+    /** Returns the first listener's address. Both wildcard addresses count as the same. */
+    private static IpAddress address(List<ImportedListener> listeners) {
+        ImportedListener first = listeners.getFirst();
+        return first.isWildcard() ? ImportedListener.ANY_V4 : first.address();
     }
 
     private static Set<Object> setOf(List<ImportedListener> listeners, Function<ImportedListener, Object> part) {
@@ -177,8 +169,7 @@ final class Draft {
 
     /** Adds a command line to {@code :commands}, and returns the name assigned to it as an EDN string. */
     String command(Directive origin, String name, List<String> words) {
-        remarks.differs(
-                origin,
+        origin.differs(
                 "the program runs as the user weir, without root privileges and with a read-only file system; test it that way, and change it if it needs more");
         return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
     }
@@ -188,14 +179,12 @@ final class Draft {
         long interval = Math.clamp(intervalMs, HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
         long timeout = Math.clamp(timeoutMs, HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
         if (interval != intervalMs || timeout != timeoutMs) {
-            remarks.differs(
-                    origin,
+            origin.differs(
                     "Weir checks every %d ms and waits %d ms, because its interval is 1 to 300 s and its timeout 0.1 to 60 s"
                             .formatted(interval, timeout));
         }
         if (Math.max(rise, fall) > HealthCheck.MAX_THRESHOLD) {
-            remarks.differs(
-                    origin,
+            origin.differs(
                     "health check thresholds are limited to 10; lengthen :interval-ms to tolerate longer failures");
         }
         settings.putIfAbsent("recovery-step-sec", "0");
@@ -211,16 +200,12 @@ final class Draft {
     void slowStart(Directive origin, long millis) {
         long stepSeconds = Math.min(millis / 3000, SettingLimits.MAX_RECOVERY_STEP_SECONDS);
         settings.put("recovery-step-sec", String.valueOf(stepSeconds));
-        remarks.differs(
-                origin, "in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
+        origin.differs("in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
     }
 
     /**
-     * Returns the configuration keys for a TCP idle timeout. Normally they include {@code :on-idle :reset}, which
-     * resets an idle connection.
-     *
-     * <p>A timeout above Weir's maximum is lowered to the maximum. In that case {@code :on-idle} is omitted, because
-     * connections would be reset too early.
+     * Returns the keys for a TCP idle timeout. A timeout above Weir's maximum is lowered to the maximum, and then gets
+     * no {@code :on-idle :reset}, because connections would be reset too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));
@@ -232,5 +217,9 @@ final class Draft {
 
     static String seconds(long millis) {
         return String.valueOf(Math.clamp(Math.ceilDiv(millis, 1000), 1, ProxyOption.MAX_TIMEOUT_SECONDS));
+    }
+
+    static String helloTimeout(long millis) {
+        return String.valueOf(Math.clamp(millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS));
     }
 }

@@ -6,6 +6,8 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -31,13 +33,11 @@ final class Forms {
 
     /** Formats a health check payload as a string if it is printable, otherwise as hex. Each input char is one byte. */
     static String payload(String text) {
-        return text.chars().allMatch(c -> (c >= ' ' && c <= '~') || c == '\r' || c == '\n' || c == '\t')
-                ? string(text)
-                : hex(HexFormat.of()
-                        .formatHex(text.getBytes(
-                                text.chars().allMatch(c -> c < 256)
-                                        ? StandardCharsets.ISO_8859_1
-                                        : StandardCharsets.UTF_8)));
+        if (Patterns.matches(text, "[ -~\r\n\t]*")) {
+            return string(text);
+        }
+        var charset = text.chars().allMatch(c -> c < 256) ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8;
+        return hex(HexFormat.of().formatHex(text.getBytes(charset)));
     }
 
     static String hex(String digits) {
@@ -63,19 +63,20 @@ final class Forms {
 
     /** Formats an EDN map. The values must already be formatted as EDN. */
     static String map(Map<String, String> entries) {
-        return entries.entrySet().stream()
-                .map(entry -> ":" + entry.getKey() + " " + entry.getValue())
-                .collect(Collectors.joining(" ", "{", "}"));
+        return map(entries, " ", (key, value) -> ":" + key + " " + value);
+    }
+
+    static <K, V> String map(Map<K, V> entries, String separator, BiFunction<K, V, String> format) {
+        StringJoiner text = new StringJoiner(separator, "{", "}");
+        entries.forEach((key, value) -> text.add(format.apply(key, value)));
+        return text.toString();
     }
 
     /** Formats an EDN vector. If it is too long or contains maps, each item gets its own line. */
     static String vector(List<String> items, String lineBreak) {
-        boolean fits = lineBreak.length()
-                        + items.stream().mapToInt(item -> item.length() + 1).sum()
-                < WIDTH;
-        return "["
-                + String.join(fits && items.stream().noneMatch(item -> item.startsWith("{")) ? " " : lineBreak, items)
-                + "]";
+        int length = items.stream().mapToInt(item -> item.length() + 1).sum();
+        boolean fits = lineBreak.length() + length < WIDTH && items.stream().noneMatch(item -> item.startsWith("{"));
+        return "[" + String.join(fits ? " " : lineBreak, items) + "]";
     }
 
     static String printable(String text) {

@@ -28,21 +28,20 @@ final class HaproxyCheck {
     private static final String LDAP_SUCCESS = "0a0100";
 
     private final Draft draft;
-    private final Remarks remarks;
     private final List<Directive> rules = new ArrayList<>();
     /** The HAProxy option that selects the check type, such as httpchk. If there are several, the last one applies. */
     private Optional<Directive> kind = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
-    private Optional<Map<String, String>> understood = Optional.empty();
+    /** The health check keys that all servers share. They are converted when the first server needs them. */
+    private final Map<String, String> common = new LinkedHashMap<>();
 
     HaproxyCheck(Draft draft) {
         this.draft = draft;
-        this.remarks = draft.remarks;
     }
 
     boolean take(Directive line) {
-        return Patterns.matches(line.keyword(), "(http|tcp|external)-check") && rules.add(line);
+        return line.is("(http|tcp|external)-check") && rules.add(line);
     }
 
     boolean option(Directive line, String name, boolean isOn) {
@@ -57,15 +56,15 @@ final class HaproxyCheck {
     Map<String, String> of(Server server, Map<String, String> options, Map<String, Long> timeouts) {
         Directive line = server.origin;
         if (options.containsKey("track")) {
-            remarks.breaks(line, "a target cannot track the health of another; give it the same :health-check");
+            line.breaks("a target cannot track the health of another; give it the same :health-check");
         }
         if (!options.containsKey("check")) {
             return Map.of();
         }
-        if (understood.isEmpty()) {
-            understood = Optional.of(dialogue());
+        if (common.isEmpty()) {
+            convertRules();
         }
-        Map<String, String> keys = new LinkedHashMap<>(understood.get());
+        Map<String, String> keys = new LinkedHashMap<>(common);
         if (options.containsKey("check-ssl") || (options.containsKey("ssl") && !options.containsKey("port"))) {
             withTls(keys);
         }
@@ -74,8 +73,7 @@ final class HaproxyCheck {
                     .ifPresent(name -> keys.putIfAbsent("host", Forms.string(name)));
             if (options.containsKey("ca-file")
                     && !options.getOrDefault("verify", "").equals("none")) {
-                remarks.differs(
-                        line,
+                line.differs(
                         "the check does not verify the certificate; set :verify-tls true if a CA that this host trusts has signed it");
             }
         }
@@ -84,15 +82,12 @@ final class HaproxyCheck {
         keys.remove("port", String.valueOf(server.port));
         proxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
-            remarks.breaks(line, Remarks.OWN_ADDRESS);
+            line.breaks(Remarks.OWN_ADDRESS);
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
-        keys.putAll(draft.timing(
-                line,
-                interval,
-                timeout(keys, interval, timeouts),
-                line.number(options.getOrDefault("rise", "2")),
-                line.number(options.getOrDefault("fall", "3"))));
+        int rise = line.number(options.getOrDefault("rise", "2"));
+        int fall = line.number(options.getOrDefault("fall", "3"));
+        keys.putAll(draft.timing(line, interval, timeout(keys, interval, timeouts), rise, fall));
         return keys;
     }
 
@@ -108,13 +103,11 @@ final class HaproxyCheck {
         }
         boolean onlyConnects = ":tcp".equals(keys.get("type"))
                 && Stream.of("send", "expect", "steps").noneMatch(keys::containsKey);
-        return onlyConnects
-                ? Math.min(timeouts.getOrDefault("connect", interval), interval)
-                : Math.max(
-                        answer,
-                        Math.min(
-                                answer + timeouts.getOrDefault("connect", 0L),
-                                Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
+        if (onlyConnects) {
+            return Math.min(timeouts.getOrDefault("connect", interval), interval);
+        }
+        long total = answer + timeouts.getOrDefault("connect", 0L);
+        return Math.max(answer, Math.min(total, Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
     }
 
     /**
@@ -140,62 +133,52 @@ final class HaproxyCheck {
                 "type", (_, type) -> Map.of(":http", ":https", ":tcp", ":tls").getOrDefault(type, type));
     }
 
-    private Map<String, String> dialogue() {
-        Map<String, String> keys = new LinkedHashMap<>(Map.of("type", ":tcp"));
+    private void convertRules() {
+        common.put("type", ":tcp");
         String name = kind.map(option -> option.word(1)).orElse("");
         String ruleKeyword = name.equals("httpchk") ? "http-check" : name;
         List<Directive> own = rules.stream()
                 .filter(rule ->
                         rule.keyword().equals(ruleKeyword) && !Patterns.matches(rule.wordOr(1, ""), "comment|path"))
                 .toList();
-        rules.stream().filter(rule -> !own.contains(rule)).forEach(remarks::meaningless);
-        kind.ifPresent(option -> remarks.read(option, () -> {
+        rules.stream().filter(rule -> !own.contains(rule)).forEach(Directive::ignore);
+        kind.ifPresent(option -> option.read(() -> {
             switch (name) {
-                case "httpchk" -> http(option, own, keys);
-                case "tcp-check" -> tcp(own, keys);
-                case "ssl-hello-chk" -> keys.put("type", ":tls");
-                case "redis-check" -> keys.put("type", ":redis");
-                case "smtpchk" -> keys.put("type", ":smtp");
+                case "httpchk" -> http(option, own);
+                case "tcp-check" -> tcp(own);
+                case "ssl-hello-chk" -> common.put("type", ":tls");
+                case "redis-check" -> common.put("type", ":redis");
+                case "smtpchk" -> common.put("type", ":smtp");
                 case "ldap-check" -> {
-                    keys.put("send", Forms.hex(LDAP_BIND));
-                    keys.put("expect", Forms.hex(LDAP_SUCCESS));
+                    common.put("send", Forms.hex(LDAP_BIND));
+                    common.put("expect", Forms.hex(LDAP_SUCCESS));
                 }
-                case "external-check" -> remarks.each(own, rule -> external(rule, keys));
+                case "external-check" -> Directive.readEach(own, this::external);
                 default -> {
-                    keys.put("type", name.equals("mysql-check") ? ":mysql" : ":postgres");
+                    common.put("type", name.equals("mysql-check") ? ":mysql" : ":postgres");
                     if (option.wordOr(2, "").equals("user")) {
-                        keys.put("user", Forms.string(option.word(3)));
+                        common.put("user", Forms.string(option.word(3)));
                     }
                 }
             }
         }));
-        return keys;
     }
 
-    /**
-     * Converts an external-check. The check's program expects HAProxy's arguments and environment variables. So it is
-     * started through a shell command, which supplies the arguments and the main variables.
-     */
-    private void external(Directive rule, Map<String, String> keys) {
-        keys.put(
-                "command",
-                draft.command(
-                        rule,
-                        "external-check",
-                        List.of(
-                                "/bin/sh",
-                                "-c",
-                                "HAPROXY_SERVER_ADDR=$WEIR_ADDRESS HAPROXY_SERVER_PORT=$WEIR_PORT HAPROXY_PROXY_NAME=$WEIR_PROXY exec \"$0\" NOT_USED NOT_USED \"$WEIR_ADDRESS\" \"$WEIR_PORT\"",
-                                rule.word(2))));
-        keys.put("type", ":command");
+    /** Converts an external-check. A shell supplies the arguments and main variables that HAProxy would pass. */
+    private void external(Directive rule) {
+        String script =
+                "HAPROXY_SERVER_ADDR=$WEIR_ADDRESS HAPROXY_SERVER_PORT=$WEIR_PORT HAPROXY_PROXY_NAME=$WEIR_PROXY exec \"$0\" NOT_USED NOT_USED \"$WEIR_ADDRESS\" \"$WEIR_PORT\"";
+        common.put("command", draft.command(rule, "external-check", List.of("/bin/sh", "-c", script, rule.word(2))));
+        common.put("type", ":command");
     }
 
-    private void http(Directive option, List<Directive> own, Map<String, String> keys) {
+    private void http(Directive option, List<Directive> own) {
         Map<String, String> headers = new LinkedHashMap<>();
-        keys.put("type", ":http");
-        keys.put("method", Forms.string(option.words.size() > 3 ? option.word(2).toUpperCase(Locale.ROOT) : "OPTIONS"));
-        keys.put("path", path(option.wordOr(option.words.size() > 3 ? 3 : 2, "/")));
-        keys.put("expected-codes", "[\"200-399\"]");
+        common.put("type", ":http");
+        common.put(
+                "method", Forms.string(option.words.size() > 3 ? option.word(2).toUpperCase(Locale.ROOT) : "OPTIONS"));
+        common.put("path", path(option.wordOr(option.words.size() > 3 ? 3 : 2, "/")));
+        common.put("expected-codes", "[\"200-399\"]");
         // Before HAProxy 2.2, headers were appended to the HTTP version argument.
         String.join(" ", option.from(4))
                 .lines()
@@ -204,20 +187,18 @@ final class HaproxyCheck {
                 .filter(parts -> parts.length == 2)
                 .forEach(parts -> headers.put(parts[0], parts[1].strip()));
         Set<String> seen = new HashSet<>();
-        remarks.each(own, rule -> {
+        Directive.readEach(own, rule -> {
             if (Patterns.matches(rule.word(1), "send|connect") && !seen.add(rule.word(1))) {
                 throw new Unsupported("Weir's checks make one request; for several, use :type :command");
             }
             switch (rule.word(1)) {
-                case "connect" -> connect(rule, keys);
-                case "send" -> request(rule, keys, headers);
-                case "expect" -> response(rule, keys, !seen.add("expect"));
+                case "connect" -> connect(rule);
+                case "send" -> request(rule, headers);
+                case "expect" -> response(rule, !seen.add("expect"));
                 case "disable-on-404" ->
-                    remarks.differs(
-                            rule,
-                            "a server that answers 404 counts as failed, so it also loses its persistent clients");
-                case "send-state" -> remarks.meaningless(rule);
-                default -> remarks.unknown(rule);
+                    rule.differs("a server that answers 404 counts as failed, so it also loses its persistent clients");
+                case "send-state" -> rule.ignore();
+                default -> rule.reportUnknown();
             }
         });
         headers.keySet().stream()
@@ -225,28 +206,25 @@ final class HaproxyCheck {
                 .findFirst()
                 .map(headers::remove)
                 .filter(host -> !host.isEmpty())
-                .ifPresent(host -> keys.put("host", Forms.string(host)));
+                .ifPresent(host -> common.put("host", Forms.string(host)));
         if (!headers.isEmpty()) {
-            keys.put(
-                    "headers",
-                    headers.entrySet().stream()
-                            .map(header -> Forms.string(header.getKey()) + " " + Forms.string(header.getValue()))
-                            .collect(Collectors.joining(" ", "{", "}")));
+            common.put(
+                    "headers", Forms.map(headers, " ", (name, text) -> Forms.string(name) + " " + Forms.string(text)));
         }
-        keys.remove("method", "\"GET\"");
+        common.remove("method", "\"GET\"");
     }
 
     private static String path(String uri) {
         return Forms.string("/" + Patterns.without(uri, "^(https?://[^/]*)?/?"));
     }
 
-    private void connect(Directive rule, Map<String, String> keys) {
+    private void connect(Directive rule) {
         connectRule = Optional.of(rule);
         for (int i = 2; i < rule.words.size(); i++) {
             switch (rule.word(i)) {
-                case "port" -> keys.put("port", String.valueOf(rule.port(rule.word(++i))));
-                case "sni" -> keys.put("host", Forms.string(rule.word(++i)));
-                case "ssl" -> withTls(keys);
+                case "port" -> common.put("port", String.valueOf(rule.port(rule.word(++i))));
+                case "sni" -> common.put("host", Forms.string(rule.word(++i)));
+                case "ssl" -> withTls(common);
                 case "comment", "alpn" -> i++;
                 case "default", "linger", "send-proxy" -> {}
                 default -> throw unsupportedOption(rule.word(i));
@@ -254,11 +232,11 @@ final class HaproxyCheck {
         }
     }
 
-    private void request(Directive rule, Map<String, String> keys, Map<String, String> headers) {
+    private void request(Directive rule, Map<String, String> headers) {
         for (int i = 2; i < rule.words.size(); i++) {
             switch (rule.word(i)) {
-                case "meth" -> keys.put("method", Forms.string(rule.word(++i).toUpperCase(Locale.ROOT)));
-                case "uri" -> keys.put("path", path(rule.word(++i)));
+                case "meth" -> common.put("method", Forms.string(rule.word(++i).toUpperCase(Locale.ROOT)));
+                case "uri" -> common.put("path", path(rule.word(++i)));
                 case "hdr" -> headers.put(rule.word(++i), rule.word(++i));
                 case "ver", "comment" -> i++;
                 default -> throw unsupportedOption(rule.word(i));
@@ -282,20 +260,18 @@ final class HaproxyCheck {
                 : List.of(rule.word(at), rule.word(at + 1));
     }
 
-    private void response(Directive rule, Map<String, String> keys, boolean isFurther) {
+    private void response(Directive rule, boolean followsOtherExpect) {
         List<String> expected = expectation(rule);
-        String what = expected.getFirst();
-        if (Patterns.matches(what, "!?r?status")) {
-            IntPredicate matches = what.endsWith("rstatus")
-                    ? statusRegex(rule, expected.getLast())
-                    : statusList(rule, expected.getLast());
-            keys.put("expected-codes", codes(what.startsWith("!") ? matches.negate() : matches));
-        } else if (Patterns.matches(what, "r?string") && !keys.containsKey("expect")) {
-            keys.put(
-                    "expect",
-                    what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // If the only expect rule tests the body, HAProxy accepts any HTTP status.
-                keys.put("expected-codes", "[\"200-599\"]");
+        String matchType = expected.getFirst();
+        String pattern = expected.getLast();
+        if (Patterns.matches(matchType, "!?r?status")) {
+            IntPredicate matches =
+                    matchType.endsWith("rstatus") ? statusRegex(rule, pattern) : statusList(rule, pattern);
+            common.put("expected-codes", codes(matchType.startsWith("!") ? matches.negate() : matches));
+        } else if (Patterns.matches(matchType, "r?string") && !common.containsKey("expect")) {
+            common.put("expect", matchType.equals("string") ? Forms.payload(pattern) : Forms.regex(pattern));
+            if (!followsOtherExpect) { // If the only expect rule tests the body, HAProxy accepts any HTTP status.
+                common.put("expected-codes", "[\"200-599\"]");
             }
         } else {
             throw new Unsupported(
@@ -319,28 +295,24 @@ final class HaproxyCheck {
 
     private static String codes(IntPredicate isExpected) {
         List<PortRange> ranges = new ArrayList<>();
-        IntStream.rangeClosed(200, 599)
-                .filter(isExpected)
-                .forEach(code -> ranges.add(new PortRange(
-                        !ranges.isEmpty() && ranges.getLast().last() == code - 1
-                                ? ranges.removeLast().first()
-                                : code,
-                        code)));
+        IntStream.rangeClosed(200, 599).filter(isExpected).forEach(code -> {
+            boolean extendsLast = !ranges.isEmpty() && ranges.getLast().last() == code - 1;
+            ranges.add(new PortRange(extendsLast ? ranges.removeLast().first() : code, code));
+        });
         return Forms.ranges(ranges);
     }
 
-    private void tcp(List<Directive> own, Map<String, String> keys) {
+    private void tcp(List<Directive> own) {
         List<Map<String, String>> steps = new ArrayList<>();
         int second = IntStream.range(1, own.size())
                 .filter(i -> own.get(i).wordOr(1, "").equals("connect"))
                 .findFirst()
                 .orElse(own.size());
         own.subList(second, own.size())
-                .forEach(rule ->
-                        remarks.breaks(rule, "Weir's checks make one connection; for several, use :type :command"));
-        remarks.each(own.subList(0, second), rule -> {
+                .forEach(rule -> rule.breaks("Weir's checks make one connection; for several, use :type :command"));
+        Directive.readEach(own.subList(0, second), rule -> {
             switch (rule.word(1)) {
-                case "connect" -> connect(rule, keys);
+                case "connect" -> connect(rule);
                 case "send" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.payload(rule.word(2)))));
                 case "send-binary" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.hex(rule.word(2)))));
                 case "expect" -> {
@@ -358,13 +330,13 @@ final class HaproxyCheck {
                     }
                     steps.getLast().put("expect", payload);
                 }
-                default -> remarks.unknown(rule);
+                default -> rule.reportUnknown();
             }
         });
         if (steps.size() == 1) {
-            keys.putAll(steps.getFirst());
+            common.putAll(steps.getFirst());
         } else if (!steps.isEmpty()) {
-            keys.put("steps", steps.stream().map(Forms::map).collect(Collectors.joining(" ", "[", "]")));
+            common.put("steps", steps.stream().map(Forms::map).collect(Collectors.joining(" ", "[", "]")));
         }
     }
 }

@@ -11,14 +11,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Converts HAProxy's ACLs and conditions that test the client address, the listener or the TLS server name. */
 final class HaproxyConditions {
 
-    private static final Pattern SERVER_NAME = Pattern.compile("req[._]ssl_sni(,lower)?");
-    private static final Pattern HAS_HELLO = Pattern.compile("req[._]ssl_hello_type (eq )?1|req[._]ssl_ver gt 0");
+    private static final String SERVER_NAME = "req[._]ssl_sni(,lower)?";
+    private static final String HAS_HELLO = "req[._]ssl_hello_type (eq )?1|req[._]ssl_ver gt 0";
 
     final MatchKeys matchKeys = new MatchKeys();
 
@@ -38,10 +37,7 @@ final class HaproxyConditions {
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
     }
 
-    /**
-     * Parses the condition that starts with {@code if} or {@code unless} at word {@code start}. A rule without a
-     * condition always matches.
-     */
+    /** Parses the "if" or "unless" condition at word {@code start}. A rule without a condition always matches. */
     Condition of(Directive rule, int start) {
         if (start >= rule.words.size()) {
             return Condition.of(_ -> true);
@@ -93,12 +89,13 @@ final class HaproxyConditions {
     }
 
     private static Unsupported unsupportedFetch(Directive origin, String what) {
-        return new Unsupported(
-                what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")
-                        ? "Weir does not count " + what + " (line " + origin.line.number()
-                                + "); :rate-limits in the settings limits each client's new connections"
-                        : "Weir routes by the client's address, the listener and the TLS server name, not by " + what
-                                + " (line " + origin.line.number() + "); leave this service where it is");
+        String subject = what + " (line " + origin.line.number() + ")";
+        if (what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")) {
+            return new Unsupported("Weir does not count " + subject
+                    + "; :rate-limits in the settings limits each client's new connections");
+        }
+        return new Unsupported("Weir routes by the client's address, the listener and the TLS server name, not by "
+                + subject + "; leave this service where it is");
     }
 
     /** Converts one ACL test. {@code words} holds its fetch method, its flags and its patterns, in that order. */
@@ -136,11 +133,11 @@ final class HaproxyConditions {
                     .toList();
             return Condition.of(connection -> ranges.stream().anyMatch(range -> range.contains(connection.port())));
         }
-        if (HAS_HELLO.matcher(String.join(" ", words)).matches()
-                || (SERVER_NAME.matcher(fetch).matches() && method.equals("found"))) {
+        if (Patterns.matches(String.join(" ", words), HAS_HELLO)
+                || (Patterns.matches(fetch, SERVER_NAME) && method.equals("found"))) {
             return Condition.of(connection -> !connection.name().equals(Connection.NO_HELLO));
         }
-        if (SERVER_NAME.matcher(fetch).matches()) {
+        if (Patterns.matches(fetch, SERVER_NAME)) {
             return names(origin, method, patterns);
         }
         if (Patterns.matches(fetch, "always_(true|false)")) {
@@ -154,40 +151,34 @@ final class HaproxyConditions {
         for (String text : patterns) {
             NamePattern pattern = switch (method) {
                 case "", "str" -> NamePattern.exact(text);
-                case "reg" -> NamePattern.regex(text, why -> draft.remarks.differs(origin, Effect.LONGER_NAMES, why));
+                case "reg" -> NamePattern.regex(text, origin);
                 case "end" -> NamePattern.suffix(text);
                 default -> {
                     if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
                         throw unsupportedFetch(origin, "a part of that name");
                     }
-                    draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
+                    origin.differs(Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
                     yield NamePattern.suffix(text);
                 }
             };
             matchKeys.add(pattern);
-            if (pattern.below()) {
-                draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
-            }
+            pattern.warnIfWildcard(origin);
             names.add(Condition.of(pattern));
         }
         return Condition.any(names);
     }
 
-    /**
-     * Reads an ACL file of client addresses. If the file is missing, returns the placeholder 0.0.0.0, so that the proxy
-     * is still generated and the operator can complete it.
-     */
+    /** Reads an ACL file of addresses. A missing file yields a placeholder, so that the proxy is still generated. */
     private List<String> clients(Directive origin, String name) {
         try {
             List<String> clients = patterns(origin, name);
             if (clients.isEmpty()) {
-                draft.remarks.breaks(
-                        origin,
+                origin.breaks(
                         "this list is empty, so later entries would have no effect; name it as :allow or :deny {:file …} by hand");
             }
             return clients;
         } catch (Unsupported missing) {
-            draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 is used as a placeholder");
+            origin.breaks(missing.getMessage() + "; 0.0.0.0 is used as a placeholder");
             return List.of("0.0.0.0");
         }
     }
@@ -203,10 +194,8 @@ final class HaproxyConditions {
         } catch (IllegalArgumentException otherFormat) {
             // The file has lines that are not IP prefixes, so the generated configuration cannot use it as a :file.
         }
-        draft.remarks.differs(
-                origin,
-                "unless the proxy names " + path
-                        + " as a :file, its entries are copied, and later edits of the file have no effect");
+        origin.differs("unless the proxy names " + path
+                + " as a :file, its entries are copied, and later edits of the file have no effect");
         return patterns;
     }
 }

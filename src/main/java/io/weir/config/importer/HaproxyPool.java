@@ -32,13 +32,12 @@ final class HaproxyPool {
             on-marked-down track init-addr""");
 
     private final Draft draft;
-    private final Remarks remarks;
     private final Pool pool;
     private final HaproxyCheck check;
     private final Map<String, String> defaults = new LinkedHashMap<>();
     private final Map<Server, Map<String, String>> servers = new LinkedHashMap<>();
     private final Map<String, Server> byName = new HashMap<>();
-    private final Map<String, Optional<Pool>> alone = new HashMap<>();
+    private final Map<Server, Pool> singleServerPools = new HashMap<>();
     private Optional<Directive> balance = Optional.empty();
     private Optional<Directive> stickTable = Optional.empty();
     private Optional<Directive> stickRule = Optional.empty();
@@ -47,7 +46,6 @@ final class HaproxyPool {
 
     HaproxyPool(Draft draft, Directive section) {
         this.draft = draft;
-        this.remarks = draft.remarks;
         this.pool = new Pool(section);
         this.check = new HaproxyCheck(draft);
     }
@@ -55,10 +53,10 @@ final class HaproxyPool {
     /** Converts a directive if it configures servers or balancing. Returns false for any other directive. */
     boolean take(Directive line) {
         switch (line.keyword()) {
-            case "server" -> server(line, line.word(1), 2);
+            case "server" -> server(line, 2);
             case "server-template" -> {
-                remarks.differs(line, "each address of the name is a target, however many there are");
-                server(line, line.word(1), 3);
+                line.differs("each address of the name is a target, however many there are");
+                server(line, 3);
             }
             case "default-server" -> options(line, 1, defaults);
             case "source" -> options(line, 0, defaults);
@@ -92,12 +90,10 @@ final class HaproxyPool {
                 && !line.words.contains("unless")) {
             stickRule = Optional.of(line);
         } else if (Patterns.matches(line.word(2), "(re[qs]\\.)?payload_lv\\(43,1\\)")) {
-            remarks.differs(
-                    line,
+            line.differs(
                     "a resumed TLS session may go to another server, which then needs a full handshake; set :session-persistence true to avoid that");
         } else if (line.word(2).equals("dst")) {
-            remarks.breaks(
-                    line, "this keeps all clients on one server; make the others :backup, and set :failback false");
+            line.breaks("this keeps all clients on one server; make the others :backup, and set :failback false");
         } else {
             throw new Unsupported(
                     "Weir's persistence uses only the client's address; set :session-persistence if that is enough");
@@ -124,33 +120,28 @@ final class HaproxyPool {
 
     private void remark(Directive line, String option, String value) {
         switch (option) {
-            case "fastinter", "downinter" ->
-                remarks.differs(line, "Weir checks at one interval, whatever the server's state");
+            case "fastinter", "downinter" -> line.differs("Weir checks at one interval, whatever the server's state");
             case "slowstart" -> draft.slowStart(line, HaproxyReader.millis(line, value));
-            case "disabled" -> remarks.differs(line, "this server gets weight 0; raise the weight to send it traffic");
+            case "disabled" -> line.differs("this server gets weight 0; raise the weight to send it traffic");
             case "observe" ->
-                remarks.differs(
-                        line, "the circuit breaker takes its place, and counts refused and unanswered connections");
+                line.differs("the circuit breaker takes its place, and counts refused and unanswered connections");
             case "on-marked-up" ->
-                remarks.differs(
-                        line,
+                line.differs(
                         "connections stay with a backup when the others return; set :failback false to keep all of them there");
-            case "ssl" -> remarks.breaks(line, Remarks.NO_TLS);
+            case "ssl" -> line.breaks(Remarks.NO_TLS);
             case "agent-check" ->
-                remarks.breaks(
-                        line, "Weir has no agent checks; let the agent call 'weir drain' or 'weir target weight'");
+                line.breaks("Weir has no agent checks; let the agent call 'weir drain' or 'weir target weight'");
             default -> {
                 if (!IGNORED.contains(option) && !IMPORTED.contains(option)) {
-                    remarks.breaks(
-                            line,
-                            "its option '" + option
-                                    + "' is not imported, and may affect routing or security; remove it if it is not needed");
+                    line.breaks("its option '" + option
+                            + "' is not imported, and may affect routing or security; remove it if it is not needed");
                 }
             }
         }
     }
 
-    private void server(Directive line, String name, int addressAt) {
+    private void server(Directive line, int addressAt) {
+        String name = line.word(1);
         String place = Patterns.without(line.word(addressAt), "^(ipv|tcp)[46]?@");
         if (Patterns.matches(place, "(/|\\w+@).*")) {
             throw new Unsupported("Weir sends to IP addresses, not to local sockets; let the server listen on a port");
@@ -178,8 +169,7 @@ final class HaproxyPool {
         if (host.startsWith("_")) {
             server.useSrv(host);
             server.isOptional = true; // like HAProxy, start even if the SRV name does not resolve
-            remarks.differs(
-                    line, "Weir takes the records' weights unscaled, and uses all but the lowest priority as backups");
+            line.differs("Weir takes the records' weights unscaled, and uses all but the lowest priority as backups");
         } else if (server.isNamed()) {
             initialAddress(server, options.getOrDefault("init-addr", "libc"));
         }
@@ -193,8 +183,7 @@ final class HaproxyPool {
         for (String method : methods.split(",", -1)) {
             server.isOptional |= !Patterns.matches(method, "last|libc");
             if (!Patterns.matches(method, "last|libc|none")) {
-                remarks.differs(
-                        server.origin,
+                server.origin.differs(
                         "while its name has no address it gets no clients, and the address of init-addr is not used; add that as a :backup");
             }
         }
@@ -203,12 +192,12 @@ final class HaproxyPool {
     /** Completes the pool. Call this last, because most directives also affect the servers listed above them. */
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
-        servers.forEach((server, options) ->
-                remarks.read(server.origin, () -> server.check = check.of(server, options, timeouts)));
-        setForAllServers(
-                "proxy-protocol",
-                options ->
-                        options.containsKey("send-proxy-v2") ? ":v2" : options.containsKey("send-proxy") ? ":v1" : "");
+        servers.forEach(
+                (server, options) -> server.origin.read(() -> server.check = check.of(server, options, timeouts)));
+        setForAllServers("proxy-protocol", options -> {
+            String v1 = options.containsKey("send-proxy") ? ":v1" : "";
+            return options.containsKey("send-proxy-v2") ? ":v2" : v1;
+        });
         setForAllServers("on-unhealthy", options -> options.containsKey("on-marked-down") ? ":reset" : "");
         setForAllServers("mode", options -> options.containsKey("usesrc") ? ":nat" : ":full-nat");
         setForAllServers("source-addresses", options -> {
@@ -222,19 +211,18 @@ final class HaproxyPool {
             pool.options.put("circuit-breaker", "{:enabled true}");
         }
         if (pool.servers.stream().anyMatch(server -> server.maxConnections > 0)) {
-            remarks.differs(
-                    pool.origin, "Weir has no queue: while all servers have their maxconn, new clients are not served");
+            pool.origin.differs("Weir has no queue: while all servers have their maxconn, new clients are not served");
         }
         if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
             pool.options.put("algorithm", ":round-robin");
-            balance.ifPresent(line -> remarks.read(line, () -> balance(line, isHttp)));
-            stickRule.ifPresent(line -> remarks.read(line, () -> persistence(line)));
+            balance.ifPresent(line -> line.read(() -> balance(line, isHttp)));
+            stickRule.ifPresent(line -> line.read(() -> persistence(line)));
             if (redispatches && retries > 0) {
                 pool.options.put("retries", String.valueOf(Math.min(retries, ProxyOption.MAX_RETRIES)));
             }
         }
         if (stickRule.isEmpty()) {
-            stickTable.ifPresent(remarks::meaningless);
+            stickTable.ifPresent(Directive::ignore);
         }
     }
 
@@ -246,8 +234,7 @@ final class HaproxyPool {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {
             if (!value.apply(options).equals(first)) {
-                remarks.breaks(
-                        server.origin,
+                server.origin.breaks(
                         "all servers of a proxy have the :" + key + " of the first server; use the same value for all");
             }
         });
@@ -288,28 +275,24 @@ final class HaproxyPool {
 
     private void persistence(Directive rule) {
         int table = rule.words.indexOf("table");
-        Optional<Directive> expiring = stickTable.filter(line -> line.words.contains("expire"));
+        Directive expiring =
+                stickTable.filter(line -> line.words.contains("expire")).orElse(null);
         Map<String, String> keys = new LinkedHashMap<>();
-        keys.put(
-                "timeout-sec",
-                expiring.map(line ->
-                                Draft.seconds(HaproxyReader.millis(line, line.word(line.words.indexOf("expire") + 1))))
-                        .orElse(String.valueOf(ProxyOption.MAX_TIMEOUT_SECONDS)));
-        if (expiring.isEmpty()) {
-            remarks.differs(
-                    rule,
+        if (expiring != null) {
+            String time = expiring.word(expiring.words.indexOf("expire") + 1);
+            keys.put("timeout-sec", Draft.seconds(HaproxyReader.millis(expiring, time)));
+        } else {
+            keys.put("timeout-sec", String.valueOf(ProxyOption.MAX_TIMEOUT_SECONDS));
+            rule.differs(
                     "this backend sets no expiry, so clients are stored for a week; change :timeout-sec if you like");
         }
         Matcher mask = Pattern.compile("\\(([0-9.]+)").matcher(rule.word(2));
         if (mask.find()) {
-            keys.put(
-                    "prefix-v4",
-                    String.valueOf(
-                            MatchKeys.prefix(rule, "0.0.0.0/" + mask.group(1)).prefixLength()));
+            int length = MatchKeys.prefix(rule, "0.0.0.0/" + mask.group(1)).prefixLength();
+            keys.put("prefix-v4", String.valueOf(length));
         }
-        keys.put(
-                "group",
-                Forms.string(Forms.unique(table > 0 ? rule.word(table + 1) : pool.origin.word(1), new HashMap<>())));
+        String group = table > 0 ? rule.word(table + 1) : pool.origin.word(1);
+        keys.put("group", Forms.string(Forms.unique(group, new HashMap<>())));
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
@@ -319,9 +302,8 @@ final class HaproxyPool {
 
     /** A pool with only the named server, for use-server rules. */
     Optional<Pool> alone(String name) {
-        return alone.computeIfAbsent(
-                name,
-                _ -> Optional.ofNullable(byName.get(name)).map(server -> {
+        return Optional.ofNullable(byName.get(name))
+                .map(server -> singleServerPools.computeIfAbsent(server, _ -> {
                     Pool one = new Pool(pool.origin);
                     one.options.putAll(pool.options);
                     one.servers.add(server.alone());

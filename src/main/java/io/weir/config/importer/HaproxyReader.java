@@ -34,22 +34,25 @@ final class HaproxyReader {
     private static final Set<String> WITHOUT_EFFECT =
             Remarks.keywords("log log-format stats user group chroot pidfile description node");
 
+    private static final Map<String, Integer> ADDRESS_INDEX =
+            Map.of("bind", 1, "source", 1, "server", 2, "server-template", 3);
+    private static final Map<String, Integer> MILLIS_PER_UNIT =
+            Map.of("", 1, "ms", 1, "s", 1000, "m", 60_000, "h", 3_600_000, "d", 86_400_000);
+
     private enum Branch {
         TAKEN,
         NOT_YET,
         SKIPPED
     }
 
-    private final InputFiles files;
-    private final Remarks remarks;
+    private final Draft draft;
     private final Function<String, Optional<String>> environment;
     private final Map<String, String> assigned = new HashMap<>();
     private final Deque<Branch> branches = new ArrayDeque<>();
     private final List<String> unset = new ArrayList<>();
 
     HaproxyReader(Draft draft, Function<String, Optional<String>> environment) {
-        this.files = draft.files;
-        this.remarks = draft.remarks;
+        this.draft = draft;
         this.environment = environment;
     }
 
@@ -58,15 +61,15 @@ final class HaproxyReader {
         for (int i = 0; i < lines.size(); i++) {
             Line line = new Line(file, i + 1);
             if (!Patterns.matches(lines.get(i), "(?s)\\s*(#.*)?")) {
-                files.countDirective(line);
+                draft.files.countDirective(line);
             }
             try {
                 List<String> words = words(line, lines.get(i));
                 if (!words.isEmpty()) {
-                    take(new Directive(line, words), sections);
+                    take(new Directive(draft.remarks, line, words), sections);
                 }
             } catch (InvalidInput refusal) {
-                remarks.refused(refusal);
+                draft.remarks.refused(refusal);
             }
         }
         if (!branches.isEmpty()) {
@@ -76,12 +79,12 @@ final class HaproxyReader {
     }
 
     private void take(Directive directive, List<Directive> sections) {
-        if (Patterns.matches(directive.keyword(), "\\.(if|elif|else|endif)")) {
+        if (directive.is("\\.(if|elif|else|endif)")) {
             branch(directive);
         } else if (branches.contains(Branch.NOT_YET)
                 || branches.contains(Branch.SKIPPED)
-                || Patterns.matches(directive.keyword(), "\\.(diag|notice|warning)")) {
-            remarks.meaningless(directive);
+                || directive.is("\\.(diag|notice|warning)")) {
+            directive.ignore();
         } else if (directive.keyword().equals(".alert")) {
             throw directive.refusal("the file raises an alert: " + String.join(" ", directive.from(1)));
         } else if (SECTIONS.contains(directive.keyword())) {
@@ -89,13 +92,10 @@ final class HaproxyReader {
         } else if (sections.isEmpty()) {
             throw directive.refusal("'" + directive.keyword() + "' comes before the first section");
         } else if (!unset.isEmpty() && !WITHOUT_EFFECT.contains(directive.keyword())) {
-            remarks.breaks(
-                    directive,
-                    "it is left out, because the variable " + unset.getFirst()
-                            + " is not set; set it as for HAProxy, and import again");
-        } else if (directive.keyword().equals("setenv")
-                || (directive.keyword().equals("presetenv")
-                        && value(directive.word(1)).isEmpty())) {
+            directive.breaks("it is left out, because the variable " + unset.getFirst()
+                    + " is not set; set it as for HAProxy, and import again");
+        } else if (directive.is("setenv")
+                || (directive.is("presetenv") && value(directive.word(1)).isEmpty())) {
             assigned.put(directive.word(1), directive.word(2));
         } else {
             sections.getLast().block.add(directive);
@@ -111,11 +111,10 @@ final class HaproxyReader {
             throw directive.refusal(directive.keyword() + " has no .if");
         }
         Branch before = directive.keyword().equals(".if") ? Branch.NOT_YET : branches.pop();
-        if (!directive.keyword().equals(".endif")) {
-            branches.push(
-                    before != Branch.NOT_YET
-                            ? Branch.SKIPPED
-                            : directive.keyword().equals(".else") || holds(directive) ? Branch.TAKEN : Branch.NOT_YET);
+        if (!directive.is("\\.endif")) {
+            boolean isTaken = before == Branch.NOT_YET && (directive.is("\\.else") || holds(directive));
+            Branch otherwise = before == Branch.NOT_YET ? Branch.NOT_YET : Branch.SKIPPED;
+            branches.push(isTaken ? Branch.TAKEN : otherwise);
         }
     }
 
@@ -142,19 +141,17 @@ final class HaproxyReader {
             case "version_before", "0", "" -> false;
             case "version_atleast", "feature", "1" -> true;
             default -> {
-                remarks.breaks(
-                        condition,
+                condition.breaks(
                         "the importer cannot evaluate this condition, and assumes that it is true; keep only the lines that apply");
                 yield true;
             }
         };
         if (!unset.isEmpty()) {
-            remarks.breaks(
-                    condition,
+            condition.breaks(
                     "the variable " + unset.getFirst()
                             + " is not set here; if HAProxy has it, set it and import again, else keep only the lines that apply");
         } else if (name.matches("version_.*|feature")) {
-            remarks.differs(condition, "this condition is evaluated as in the newest HAProxy with all features");
+            condition.differs("this condition is evaluated as in the newest HAProxy with all features");
         }
         return holds != term.startsWith("!");
     }
@@ -195,14 +192,7 @@ final class HaproxyReader {
 
     /** Whether the next word is an address. HAProxy expands environment variables in addresses even if unquoted. */
     private static boolean isAddress(List<String> before) {
-        return !before.isEmpty()
-                && before.size()
-                        == switch (before.getFirst()) {
-                            case "bind", "source" -> 1;
-                            case "server" -> 2;
-                            case "server-template" -> 3;
-                            default -> 0;
-                        };
+        return !before.isEmpty() && before.size() == ADDRESS_INDEX.getOrDefault(before.getFirst(), 0);
     }
 
     private static int escape(String text, int at, StringBuilder word) {
@@ -246,13 +236,11 @@ final class HaproxyReader {
     /** Parses a time to milliseconds. A number without a unit is in milliseconds. */
     static long millis(Directive origin, String time) {
         String unit = Patterns.without(time, "^[0-9]{1,12}");
-        int known = List.of("us", "", "ms", "s", "m", "h", "d").indexOf(unit);
-        if (known < 0 || unit.equals(time)) {
+        Integer factor = MILLIS_PER_UNIT.get(unit);
+        if ((factor == null && !unit.equals("us")) || unit.equals(time)) {
             throw origin.refusal("'" + time + "' is not a valid time; the units are us, ms, s, m, h and d");
         }
         long number = Long.parseLong(time.substring(0, time.length() - unit.length()));
-        return known == 0
-                ? Math.ceilDiv(number, 1000)
-                : number * new long[] {1, 1, 1000, 60_000, 3_600_000, 86_400_000}[known - 1];
+        return factor == null ? Math.ceilDiv(number, 1000) : number * factor;
     }
 }

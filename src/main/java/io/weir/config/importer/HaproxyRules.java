@@ -19,28 +19,23 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The accept rules that could not be converted. The outer key is the HAProxy phase, such as "connection". The inner
-     * map gives the reason for each rule.
-     *
-     * <p>An accept rule only exempts clients from later reject rules. So if no reject rule follows, the accept rule can
-     * safely be omitted.
+     * The accept rules that could not be converted, by HAProxy phase, each with the reason. An accept rule only exempts
+     * clients from later reject rules, so it can safely be omitted if no reject rule follows.
      */
-    private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
+    private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
-    private final Remarks remarks;
     private final HaproxyFile file;
     final HaproxyConditions conditions;
     private Optional<Directive> defaultBackend = Optional.empty();
     OptionalLong inspectDelay = OptionalLong.empty();
 
     HaproxyRules(Draft draft, HaproxyFile file) {
-        this.remarks = draft.remarks;
         this.file = file;
         this.conditions = new HaproxyConditions(draft);
     }
 
     void declareAcls(List<Directive> lines) {
-        remarks.each(lines.stream().filter(line -> line.keyword().equals("acl")).toList(), conditions::declare);
+        Directive.readEach(Directive.select(lines, "acl"), conditions::declare);
     }
 
     /** Converts a directive if it is an access or routing rule. Returns false for any other directive. */
@@ -54,37 +49,30 @@ final class HaproxyRules {
             }
             case "use-server" -> {
                 servers.add(conditions.of(line, 2), line.word(1));
-                remarks.differs(
-                        line,
+                line.differs(
                         Effect.SERVER_DOWN,
                         "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
             }
-            case "tcp-request" -> ofTcp(line);
+            case "tcp-request" -> tcpRequest(line);
             case "tcp-response" -> {
                 if (!line.word(1).equals("inspect-delay") && !line.word(2).equals("accept")) {
                     throw new Unsupported(
                             "Weir does not inspect the responses of servers; leave this service where it is");
                 }
-                remarks.meaningless(line);
+                line.ignore();
             }
-            case "http-request" -> ofHttp(line, line.word(1), isHttp);
-            case "block",
-                    "reqdeny",
-                    "reqideny",
-                    "reqtarpit",
-                    "reqitarpit",
-                    "reqallow",
-                    "reqiallow",
-                    "rspdeny",
-                    "rspideny" -> throw new Unsupported(Remarks.NO_HTTP);
+            case "http-request" -> httpRequest(line, line.word(1), isHttp);
             default -> {
+                if (line.is("block|reqi?(deny|tarpit|allow)|rspi?deny")) {
+                    throw new Unsupported(Remarks.NO_HTTP);
+                }
                 return false;
             }
         }
         return true;
     }
 
-    private void ofTcp(Directive line) {
+    private void tcpRequest(Directive line) {
         if (line.word(1).equals("inspect-delay")) {
             inspectDelay = OptionalLong.of(HaproxyReader.millis(line, line.word(2)));
             return;
@@ -97,16 +85,16 @@ final class HaproxyRules {
             access(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
             // Safe to ignore: these actions only store values, and a rule that reads the values gets its own warning.
-            remarks.meaningless(line);
+            line.ignore();
         } else {
-            remarks.unknown(line);
+            line.reportUnknown();
         }
     }
 
-    private void ofHttp(Directive line, String action, boolean isHttp) {
+    private void httpRequest(Directive line, String action, boolean isHttp) {
         if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level")
                 || (!isHttp && !Patterns.matches(action, "deny|reject|tarpit|silent-drop|auth"))) {
-            remarks.meaningless(line);
+            line.ignore();
         } else if (!isHttp) {
             throw new Unsupported(
                     "HAProxy ignores this in mode tcp, though it is meant to keep clients out; write :allow or :deny, or remove it");
@@ -118,14 +106,14 @@ final class HaproxyRules {
         }
     }
 
-    private void access(String list, Directive line, int condition, boolean refuses) {
-        Map<Directive, String> before = undecided.computeIfAbsent(list, _ -> new LinkedHashMap<>());
+    private void access(String phase, Directive line, int condition, boolean refuses) {
+        Map<Directive, String> before = unconvertedAccepts.computeIfAbsent(phase, _ -> new LinkedHashMap<>());
         if (refuses) {
-            before.forEach(remarks::breaks);
+            before.forEach(Directive::breaks);
             before.clear();
         }
         try {
-            refusals.computeIfAbsent(list, _ -> new RuleList<>()).add(conditions.of(line, condition), refuses);
+            refusals.computeIfAbsent(phase, _ -> new RuleList<>()).add(conditions.of(line, condition), refuses);
         } catch (Unsupported unsupported) {
             if (refuses) {
                 throw unsupported;
@@ -134,17 +122,14 @@ final class HaproxyRules {
         }
     }
 
-    /**
-     * Call this after the last rule. {@link #undecided} may still hold accept rules that could not be converted. No
-     * reject rule follows them, so they have no effect, and this method reports them as harmless.
-     */
+    /** Call this after the last rule. No reject rule follows the remaining accept rules, so they are harmless. */
     void finish() {
-        undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
+        unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));
     }
 
     boolean refuses(Connection connection) {
         return refusals.values().stream()
-                .anyMatch(list -> list.first(connection).orElse(false));
+                .anyMatch(phase -> phase.first(connection).orElse(false));
     }
 
     Optional<Directive> backendOf(Connection connection) {

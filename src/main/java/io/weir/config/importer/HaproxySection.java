@@ -3,8 +3,8 @@ package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
 import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
 import io.weir.model.Protocol;
-import io.weir.model.ProxyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** An HAProxy frontend, backend or listen section, including the directives that it inherits from its defaults. */
@@ -29,25 +29,21 @@ final class HaproxySection {
             contstats socket-stats splice-auto splice-request splice-response tcp-smart-accept tcp-smart-connect nolinger independent-streams
             http-server-close httpclose forceclose http-keep-alive http-pretend-keepalive http-no-delay http-tunnel http-use-htx http-buffer-request
             http-ignore-probes accept-invalid-http-request accept-invalid-http-response idle-close-on-response prefer-last-server persist""");
-    private static final Pattern HTTP_KEYWORDS = Pattern.compile("""
+    private static final String HTTP_KEYWORDS = """
             (?x) http-(response|after-response|send-name-header) | cookie | appsession | dynamic-cookie-key | compression | (req|rsp)i?(add|del|rep|setbe)
             | redirect | unique-id-header | monitor(-uri|-net)? | (force|ignore)-persist | use-fcgi-app | retry-on
-            | forwardfor | forwarded | originalto | checkcache | http_proxy""");
-    private static final Pattern LOCAL_SOCKET = Pattern.compile("(/|(unix|uxst|uxdg|abnsz?|fd|sockpair)@).*");
+            | forwardfor | forwarded | originalto | checkcache | http_proxy""";
+    private static final String LOCAL_SOCKET = "(/|(unix|uxst|uxdg|abnsz?|fd|sockpair)@).*";
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Draft draft;
-    private final Remarks remarks;
     private final Directive section;
     private final HaproxyFile file;
     private final HaproxyRules rules;
     private final HaproxyPool pool;
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
-    /**
-     * Directives that concern clients, such as maxconn. They matter only if the section has a listener. They are stored
-     * by keyword, so that a later line replaces an earlier one.
-     */
+    /** The last of each directive that matters only if the section has a listener, such as maxconn, by keyword. */
     private final Map<String, Directive> clientSideLines = new LinkedHashMap<>();
 
     private final Map<String, Directive> httpOptions = new LinkedHashMap<>();
@@ -57,7 +53,6 @@ final class HaproxySection {
 
     HaproxySection(Draft draft, Directive section, HaproxyFile file) {
         this.draft = draft;
-        this.remarks = draft.remarks;
         this.section = section;
         this.file = file;
         this.rules = new HaproxyRules(draft, file);
@@ -65,28 +60,27 @@ final class HaproxySection {
     }
 
     void read(List<Directive> directives) {
-        directives.stream()
-                .filter(line -> line.keyword().equals("mode"))
+        Directive.select(directives, "mode")
                 .forEach(mode -> isHttp = mode.wordOr(1, "").equals("http"));
         if (section.words.size() > 2 && section.word(2).contains(":")) {
-            remarks.read(section, () -> bind(section, 2));
+            section.read(() -> bind(section, 2));
         }
         rules.declareAcls(directives);
-        remarks.each(directives, this::take);
+        Directive.readEach(directives, this::take);
         rules.finish();
-        httpOptions.values().forEach(this::ofHttp);
-        if (!section.keyword().equals("frontend")) {
+        httpOptions.values().forEach(this::reportHttp);
+        if (!section.is("frontend")) {
             pool.finish(timeouts, isHttp);
         }
     }
 
     private void take(Directive line) {
-        if (section.keyword().equals("frontend") && Patterns.matches(line.keyword(), "server(-template)?")) {
+        if (section.is("frontend") && line.is("server(-template)?")) {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
-        if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
+        if (section.is("backend") && line.is("bind|(use|default)_backend")) {
             if (section.block.contains(line)) { // warn only if the line is not inherited from "defaults"
-                remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
+                line.differs("HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
         }
@@ -98,9 +92,9 @@ final class HaproxySection {
                 if (line.word(1).equals("option")) {
                     option(line, line.word(2), false);
                 } else if (line.word(1).equals("log")) {
-                    remarks.meaningless(line);
+                    line.ignore();
                 } else {
-                    remarks.unknown(line);
+                    line.reportUnknown();
                 }
             }
             case "timeout" -> timeout(line, line.word(1), line.word(2));
@@ -110,14 +104,14 @@ final class HaproxySection {
             case "rate-limit" ->
                 throw new Unsupported(
                         "Weir limits the rate per client and per server, not per listener; set :rate-limits");
-            case "email-alert" -> remarks.differs(line, Remarks.NO_MAIL);
+            case "email-alert" -> line.differs(Remarks.NO_MAIL);
             default -> {
                 if (IGNORED.contains(line.keyword())) {
-                    remarks.meaningless(line);
-                } else if (HTTP_KEYWORDS.matcher(line.keyword()).matches()) {
-                    ofHttp(line);
+                    line.ignore();
+                } else if (line.is(HTTP_KEYWORDS)) {
+                    reportHttp(line);
                 } else if (!rules.take(line, isHttp) && !pool.take(line)) {
-                    remarks.unknown(line);
+                    line.reportUnknown();
                 }
             }
         }
@@ -130,32 +124,25 @@ final class HaproxySection {
         clientSideLines.put("mode", line);
     }
 
-    /**
-     * Handles an HTTP directive, which Weir cannot apply. In "mode http", the directive is reported as breaking the
-     * import. In "mode tcp", it is harmless, because HAProxy ignores it in that mode.
-     */
-    private void ofHttp(Directive line) {
-        if (isHttp && line.keyword().equals("monitor-uri")) {
-            remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
+    /** Reports an HTTP directive, which Weir cannot apply. In "mode tcp" it is harmless, as HAProxy ignores it too. */
+    private void reportHttp(Directive line) {
+        if (isHttp && line.is("monitor-uri")) {
+            line.breaks("the servers would get this request; " + Remarks.USE_READY);
         } else if (isHttp) {
-            remarks.breaks(
-                    line,
-                    Remarks.NO_HTTP
-                            + (line.words.contains("forwardfor")
-                                    ? "; :proxy-protocol or :mode :nat gives them the client's address"
-                                    : ""));
+            String advice = "; :proxy-protocol or :mode :nat gives them the client's address";
+            line.breaks(Remarks.NO_HTTP + (line.words.contains("forwardfor") ? advice : ""));
         } else {
-            remarks.meaningless(line);
+            line.ignore();
         }
     }
 
     private void option(Directive line, String name, boolean isOn) {
-        if (HTTP_KEYWORDS.matcher(name).matches()) {
+        if (Patterns.matches(name, HTTP_KEYWORDS)) {
             httpOptions.compute(name, (_, _) -> isOn ? line : null);
         } else if (IGNORED_OPTIONS.contains(name)) {
-            remarks.meaningless(line);
+            line.ignore();
         } else if (!pool.option(line, name, isOn) && isOn) {
-            remarks.unknown(line);
+            line.reportUnknown();
         }
     }
 
@@ -168,7 +155,7 @@ final class HaproxySection {
         }
         timeouts.put(name, HaproxyReader.millis(line, time));
         if (!name.matches("client|server|tunnel|check")) {
-            remarks.meaningless(line);
+            line.ignore();
         }
     }
 
@@ -181,38 +168,23 @@ final class HaproxySection {
                 case "interface" -> device = line.word(++i);
                 case "v6only" -> isDual = false;
                 case "v4v6", "transparent", "tfo", "defer-accept" -> {}
-                case "name",
-                        "id",
-                        "process",
-                        "thread",
-                        "shards",
-                        "backlog",
-                        "nice",
-                        "tcp-ut",
-                        "mode",
-                        "user",
-                        "group",
-                        "alpn",
-                        "proto" -> i++;
+                case "name", "id", "process", "thread", "shards", "nice", "mode", "user", "group" -> i++;
+                case "backlog", "tcp-ut", "alpn", "proto" -> i++;
                 case "maxconn", "mss" ->
-                    remarks.differs(line, "Weir has no " + option + " " + line.word(++i) + " for a listener");
-                case "accept-proxy" -> remarks.breaks(line, Remarks.NO_PROXY_HEADER);
+                    line.differs("Weir has no " + option + " " + line.word(++i) + " for a listener");
+                case "accept-proxy" -> line.breaks(Remarks.NO_PROXY_HEADER);
                 default -> {
-                    remarks.breaks(
-                            line,
-                            line.words.contains("ssl")
-                                    ? Remarks.NO_TLS
-                                    : "its option '" + option
-                                            + "' is unknown to the importer, and may affect routing or security; remove it if it is not needed");
+                    String unknown = "its option '" + option
+                            + "' is unknown to the importer, and may affect routing or security; remove it if it is not needed";
+                    line.breaks(line.words.contains("ssl") ? Remarks.NO_TLS : unknown);
                     i = line.words.size();
                 }
             }
         }
         for (String place : line.word(first).split(",", -1)) {
             int colon = place.lastIndexOf(':');
-            if (LOCAL_SOCKET.matcher(place).matches() || place.startsWith("quic")) {
-                remarks.breaks(
-                        line,
+            if (Patterns.matches(place, LOCAL_SOCKET) || place.startsWith("quic")) {
+                line.breaks(
                         "Weir listens on TCP and UDP ports, and does not terminate connections; leave this listener where it is");
             } else if (colon < 0) {
                 throw line.refusal("'" + place + "' has no port");
@@ -221,12 +193,11 @@ final class HaproxySection {
                 IpAddress address = host.isEmpty() && place.matches("(ipv|tcp)6@.*")
                         ? ImportedListener.ANY_V6
                         : ImportedListener.address(line, host);
-                for (IpAddress one : isDual && address.equals(ImportedListener.ANY_V6)
-                        ? List.of(ImportedListener.ANY_V4, address)
-                        : List.of(address)) {
-                    listeners.add(new ImportedListener(
-                            line, one, line.ports(place.substring(colon + 1)), Protocol.TCP, device));
+                PortRange ports = line.ports(place.substring(colon + 1));
+                if (isDual && address.equals(ImportedListener.ANY_V6)) {
+                    listeners.add(new ImportedListener(line, ImportedListener.ANY_V4, ports, Protocol.TCP, device));
                 }
+                listeners.add(new ImportedListener(line, address, ports, Protocol.TCP, device));
             }
         }
     }
@@ -239,8 +210,7 @@ final class HaproxySection {
 
     void addService() {
         if (isDisabled || listeners.isEmpty()) {
-            remarks.differs(
-                    section,
+            section.differs(
                     "it is left out as a listener, because it is disabled or has no bind that could be imported");
             return;
         }
@@ -256,21 +226,13 @@ final class HaproxySection {
             }
         }
         putIdleTimeout(parts);
-        rules.inspectDelay.ifPresent(millis -> options.put(
-                "hello-timeout-ms",
-                String.valueOf(
-                        Math.clamp(millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS))));
+        rules.inspectDelay.ifPresent(millis -> options.put("hello-timeout-ms", Draft.helloTimeout(millis)));
         clientSideLines.forEach(this::remark);
         Routing.Rules all = connection -> rules.refuses(connection)
                 ? Optional.empty()
                 : rules.backendOf(connection).map(backends::get).orElse(this).poolOf(connection);
-        draft.add(
-                section,
-                section.word(1),
-                listeners,
-                listener -> Routing.of(listener, matchKeys, all, loss -> remarks.breaks(section, loss)),
-                options,
-                matchKeys.files);
+        Function<ImportedListener, Routing> routings = listener -> Routing.of(listener, matchKeys, all, section);
+        draft.add(section, section.word(1), listeners, routings, options, matchKeys.files);
     }
 
     /**
@@ -279,7 +241,7 @@ final class HaproxySection {
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         long[] times = parts.stream()
-                .filter(part -> !part.section.keyword().equals("frontend"))
+                .filter(part -> !part.section.is("frontend"))
                 .mapToLong(this::idleMillis)
                 .toArray();
         Arrays.stream(times)
@@ -314,11 +276,10 @@ final class HaproxySection {
 
     private void remark(String keyword, Directive line) {
         if (keyword.equals("maxconn")) {
-            remarks.differs(
-                    line,
+            line.differs(
                     "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it");
         } else if (isHttp) {
-            remarks.differs(line, Effect.OWN_PAGE, "Weir balances connections, not requests, and sends no error pages");
+            line.differs(Effect.OWN_PAGE, "Weir balances connections, not requests, and sends no error pages");
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.config.schema.Keyword;
 import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,10 +13,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/**
- * The result of converting another load balancer's configuration. It consists of a configuration file for Weir, and
- * remarks about all differences between the two configurations.
- */
+/** Another load balancer's configuration, converted to a file for Weir, with remarks about all differences. */
 public final class Import {
 
     /** The ways in which Weir can behave differently from the original load balancer. */
@@ -85,6 +83,9 @@ public final class Import {
     /** How many line numbers a printed warning lists at most. The comments in the generated file list them all. */
     private static final int MAX_LINES_NAMED = 12;
 
+    private static final String UNKNOWN_FORMAT =
+            "this does not look like a keepalived, HAProxy or nginx file; if it is one, specify the format with --from";
+
     private final Dialect dialect;
     final Draft draft;
     private final ImportedText text;
@@ -97,26 +98,18 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /**
-     * Imports a file.
-     *
-     * @param named the file's format, or empty to detect the format automatically
-     */
+    /** Imports a file. If {@code named} is empty, the file's format is detected. */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
             List<String> lines = draft.files.lines(file);
             Dialect dialect = named.or(() -> Dialect.of(lines))
-                    .orElseThrow(
-                            () -> new UnreadableException(
-                                    List.of(
-                                            file
-                                                    + ":1: this does not look like a keepalived, HAProxy or nginx file; if it is one, specify the format with --from")));
+                    .orElseThrow(() -> new InvalidInput(new Line(file, 1), UNKNOWN_FORMAT));
             Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
             if (draft.remarks.refusals().isEmpty()) {
                 if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
-                    draft.remarks.breaks(
-                            new Directive(new Line(file, 1), List.of("the whole file")),
+                    Directive whole = draft.remarks.about(new Line(file, 1), "the whole file");
+                    whole.breaks(
                             "the file has no TCP or UDP service, so Weir would serve nothing; import the file that defines the services");
                 }
                 ImportedText text = new ImportedText(draft, file);
@@ -127,7 +120,7 @@ public final class Import {
             draft.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(
-                    List.of(file + " " + InputFiles.why(unreadable) + "; name the balancer's main file"));
+                    List.of(file + " " + InputFiles.reason(unreadable) + "; name the balancer's main file"));
         }
         throw new UnreadableException(draft.remarks.refusals());
     }
@@ -135,13 +128,13 @@ public final class Import {
     private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
         switch (dialect) {
             case HAPROXY ->
-                new HaproxyFile(draft, new HaproxyReader(draft, host.environment()).sections(file, lines)).read();
+                new HaproxyFile(draft).read(new HaproxyReader(draft, host.environment()).sections(file, lines));
             case NGINX -> new NginxFile(draft, new NginxReader(draft, file).directives(lines)).read();
             case KEEPALIVED -> {
                 KeepalivedReader reader = new KeepalivedReader(draft, host.name());
                 List<Directive> directives = reader.directives(file, lines);
-                new KeepalivedVirtualServers(draft, directives).read();
-                return new VrrpText(draft, reader).withoutIpvs(directives);
+                new KeepalivedVirtualServers(draft).read(directives);
+                return new VrrpText(draft, reader, directives).withoutIpvs();
             }
         }
         return Optional.empty();
@@ -162,10 +155,8 @@ public final class Import {
     }
 
     /**
-     * Returns a keepalived configuration that is adapted to work with Weir. When importing from keepalived, it is based
-     * on the imported file. Otherwise it is based on {@code hostFile}. Returns empty if there is no VRRP instance.
-     *
-     * @param hostFile the path of this host's keepalived configuration, which need not exist
+     * Adapts a keepalived configuration to Weir: the imported file if it is keepalived's, otherwise {@code hostFile},
+     * which need not exist. Returns empty if there is no VRRP instance.
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
@@ -175,8 +166,8 @@ public final class Import {
         try {
             KeepalivedReader reader = new KeepalivedReader(hostDraft, host.name());
             List<Directive> directives = reader.directives(hostFile, hostDraft.files.lines(hostFile));
-            Optional<VrrpFile> file = new VrrpText(hostDraft, reader)
-                    .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()), directives);
+            Optional<VrrpFile> file = new VrrpText(hostDraft, reader, directives)
+                    .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()));
             if (hostDraft.remarks.refusals().isEmpty()) {
                 return file;
             }
@@ -184,7 +175,7 @@ public final class Import {
             hostDraft.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(
-                    List.of(hostFile + " " + InputFiles.why(unreadable) + "; run the command as root"));
+                    List.of(hostFile + " " + InputFiles.reason(unreadable) + "; run the command as root"));
         }
         throw new UnreadableException(hostDraft.remarks.refusals());
     }
@@ -202,12 +193,10 @@ public final class Import {
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
         Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));
-        List<String> meaningless = draft.remarks.meaningless().stream()
-                .map(Import::title)
-                .distinct()
-                .toList();
-        if (!meaningless.isEmpty()) {
-            lines.add("without meaning here: " + String.join(", ", meaningless));
+        List<String> ignored =
+                draft.remarks.ignored.stream().map(Import::title).distinct().toList();
+        if (!ignored.isEmpty()) {
+            lines.add("without meaning here: " + String.join(", ", ignored));
         }
         return lines.stream().map(Forms::printable).toList();
     }
@@ -217,18 +206,18 @@ public final class Import {
         List<String> numbers = Remarks.lineNumbers(same);
         List<String> named = numbers.subList(1, Math.min(numbers.size(), MAX_LINES_NAMED));
         String rest = numbers.size() > MAX_LINES_NAMED ? " and " + (numbers.size() - MAX_LINES_NAMED) + " more" : "";
-        return first.about().line + ": " + first.severity().word() + ": " + first.message()
-                + (named.isEmpty()
-                        ? ""
-                        : (named.size() == 1 ? " (also line " : " (also lines ") + String.join(", ", named) + rest
-                                + ")");
+        String text = first.about().line + ": " + Keyword.nameOf(first.severity()) + ": " + first.message();
+        String also = named.size() == 1 ? " (also line " : " (also lines ";
+        return named.isEmpty() ? text : text + also + String.join(", ", named) + rest + ")";
     }
 
     /** Returns a directive's name without its values, because the values may be passwords. */
     private static String title(Directive directive) {
-        int words = directive.keyword().matches("tcp-re(quest|sponse)")
-                ? 3
-                : directive.keyword().matches("option|timeout|listen|frontend|backend") ? 2 : 1;
+        int words = switch (directive.keyword()) {
+            case "tcp-request", "tcp-response" -> 3;
+            case "option", "timeout", "listen", "frontend", "backend" -> 2;
+            default -> 1;
+        };
         return directive.words.stream().limit(words).collect(Collectors.joining(" "));
     }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
+import java.util.List;
 
 /**
  * A listening socket of the imported program.
@@ -15,6 +17,16 @@ record ImportedListener(Directive origin, IpAddress address, PortRange ports, Pr
 
     static final IpAddress ANY_V4 = IpAddress.parse("0.0.0.0");
     static final IpAddress ANY_V6 = IpAddress.parse("::");
+    static final List<Cidr> ALL_CLIENTS = List.of(new Cidr(ANY_V4, 0), new Cidr(ANY_V6, 0));
+
+    /** Returns a map key that identifies the address, ports and protocol. */
+    Object socket() {
+        return List.of(address, ports, protocol);
+    }
+
+    boolean isWildcard() {
+        return address.isUnspecified();
+    }
 
     static IpAddress address(Directive origin, String host) {
         if (host.isEmpty() || host.equals("*")) {

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** Generates Weir's configuration file from an import. The importer's warnings and errors become comments in it. */
 final class ImportedText {
@@ -35,7 +34,7 @@ final class ImportedText {
         this.draft = draft;
         this.source = source;
         for (Draft.Service service : draft.services) {
-            proxies.put(service, new ProxyText(service, draft.remarks).text());
+            proxies.put(service, new ProxyText(service).text());
             place(service.origin(), service);
             service.routing().pools().forEach(pool -> place(pool.origin, service));
         }
@@ -47,11 +46,7 @@ final class ImportedText {
         }
     }
 
-    /**
-     * Comments out the proxies that Weir would refuse, so that the rest of the file can be used.
-     *
-     * @param check a function that validates a file, and returns its errors by line number
-     */
+    /** Comments out the proxies that {@link Import.Host#check} refuses, so that the rest of the file can be used. */
     void leaveOutRefused(Function<String, Map<Integer, String>> check) {
         boolean hasChanged = true;
         while (hasChanged) {
@@ -59,12 +54,10 @@ final class ImportedText {
             for (Map.Entry<Integer, String> error : check.apply(text(Map.of())).entrySet()) {
                 Map.Entry<Integer, Draft.Service> proxy = lines.floorEntry(error.getKey());
                 if (proxy == null || error.getKey() > lastLineOfProxies) {
-                    draft.remarks.breaks(
-                            new Directive(new Line(source, 1), List.of("the whole file")), error.getValue());
+                    draft.remarks.about(new Line(source, 1), "the whole file").breaks(error.getValue());
                 } else {
-                    draft.remarks.breaks(
-                            proxy.getValue().origin(),
-                            "it is left out, because Weir would refuse it: " + error.getValue());
+                    Directive origin = proxy.getValue().origin();
+                    origin.breaks("it is left out, because Weir would refuse it: " + error.getValue());
                     hasChanged |= leftOut.add(proxy.getValue());
                 }
             }
@@ -123,18 +116,15 @@ final class ImportedText {
     private String settings(Map<String, String> extraSettings) {
         Map<String, String> settings = new LinkedHashMap<>(draft.settings);
         if (!draft.commands.isEmpty()) {
-            settings.put(
-                    "commands",
-                    draft.commands.entrySet().stream()
-                            .map(command -> Forms.string(command.getValue()) + " " + Forms.strings(command.getKey()))
-                            .collect(Collectors.joining("\n             ", "{", "}")));
+            String commands = Forms.map(
+                    draft.commands,
+                    "\n             ",
+                    (words, name) -> Forms.string(name) + " " + Forms.strings(words));
+            settings.put("commands", commands);
         }
         settings.putAll(extraSettings);
-        return settings.isEmpty()
-                ? ""
-                : settings.entrySet().stream()
-                        .map(key -> ":" + key.getKey() + " " + key.getValue())
-                        .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
+        String map = Forms.map(settings, "\n  ", (key, value) -> ":" + key + " " + value);
+        return settings.isEmpty() ? "" : "\n\n :settings\n " + map;
     }
 
     /** Formats warnings as EDN comments. Equal warnings share one comment, which lists their line numbers. */
@@ -145,11 +135,8 @@ final class ImportedText {
             Path file = first.about().line.file();
             String numbers = String.join(", ", Remarks.lineNumbers(same));
             String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
-            wrap(
-                    severity + ", " + (file.equals(source) ? "" : file + " ")
-                            + (numbers.contains(",") ? "lines " : "line ") + numbers + ": " + first.message(),
-                    indent,
-                    comments);
+            String place = (file.equals(source) ? "" : file + " ") + (numbers.contains(",") ? "lines " : "line ");
+            wrap(severity + ", " + place + numbers + ": " + first.message(), indent, comments);
         }
         return comments;
     }

@@ -19,10 +19,7 @@ import java.util.Objects;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
-/**
- * Reads the files of one import. Their total size is limited, so that files which include each other many times cannot
- * hang the import.
- */
+/** Reads the files of one import. Their total size is limited, so that repeated includes cannot hang the import. */
 final class InputFiles {
 
     static final int MAX_DEPTH = 32;
@@ -84,20 +81,11 @@ final class InputFiles {
     }
 
     private static InvalidInput tooLarge(Line line, int limit, String unit) {
-        return new InvalidInput(
-                line,
-                String.format(
-                        Locale.ROOT,
-                        "with its included files, the input has more than %,d %s; split it, and import each part",
-                        limit,
-                        unit));
+        String format = "with its included files, the input has more than %,d %s; split it, and import each part";
+        return new InvalidInput(line, String.format(Locale.ROOT, format, limit, unit));
     }
 
-    /**
-     * Reads a file that the imported configuration refers to.
-     *
-     * @throws Unsupported if the file cannot be read, for example because it exists only on the original host
-     */
+    /** Reads a file that the input names. Throws {@link Unsupported} if it is unreadable, as on another host. */
     List<String> named(Path file) {
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
@@ -105,12 +93,12 @@ final class InputFiles {
             }
             return lines(file);
         } catch (IOException unreadable) {
-            throw new Unsupported(file + " " + why(unreadable)
+            throw new Unsupported(file + " " + reason(unreadable)
                     + ", so its content is missing; import on the host that has it, or copy it here");
         }
     }
 
-    static String why(IOException failure) {
+    static String reason(IOException failure) {
         return switch (failure) {
             case NoSuchFileException _ -> "does not exist";
             case AccessDeniedException _ -> "may not be read by this user";
@@ -148,7 +136,7 @@ final class InputFiles {
         } catch (NoSuchFileException | NotDirectoryException absent) {
             return Stream.empty();
         } catch (IOException unreadable) {
-            throw new Unsupported(directory + " " + why(unreadable) + "; import as root");
+            throw new Unsupported(directory + " " + reason(unreadable) + "; import as root");
         } catch (PatternSyntaxException invalid) {
             throw naming.refusal("'" + glob + "' is not a valid file name pattern");
         }

@@ -24,31 +24,21 @@ final class KeepalivedCheck {
             min_reply_length max_reply_length""");
     private static final Set<String> READ = Remarks.keywords("""
             connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
-    private static final Map<String, String> TYPES = Map.of(
-            "TCP_CHECK",
-            ":tcp",
-            "HTTP_GET",
-            ":http",
-            "SSL_GET",
-            ":https",
-            "SMTP_CHECK",
-            ":smtp",
-            "DNS_CHECK",
-            ":dns",
-            "UDP_CHECK",
-            ":udp",
-            "PING_CHECK",
-            ":ping",
-            "MISC_CHECK",
-            ":command");
+    private static final Map<String, String> TYPES = Map.ofEntries(
+            Map.entry("TCP_CHECK", ":tcp"),
+            Map.entry("HTTP_GET", ":http"),
+            Map.entry("SSL_GET", ":https"),
+            Map.entry("SMTP_CHECK", ":smtp"),
+            Map.entry("DNS_CHECK", ":dns"),
+            Map.entry("UDP_CHECK", ":udp"),
+            Map.entry("PING_CHECK", ":ping"),
+            Map.entry("MISC_CHECK", ":command"));
 
     private final Draft draft;
-    private final Remarks remarks;
     private final List<Directive> ofVirtualServer;
 
     KeepalivedCheck(Draft draft, Directive virtual) {
         this.draft = draft;
-        this.remarks = draft.remarks;
         this.ofVirtualServer = virtual.block.stream()
                 .filter(line -> INHERITED.contains(line.keyword()))
                 .toList();
@@ -58,16 +48,16 @@ final class KeepalivedCheck {
         return TYPES.containsKey(line.keyword());
     }
 
-    /** Parses a directive's number. As in keepalived, an invalid value is replaced by the default, {@code usual}. */
-    double number(Directive line, double usual) {
+    /** Parses a directive's number. As in keepalived, an invalid value is replaced by the default, {@code fallback}. */
+    double number(Directive line, double fallback) {
         String word = line.wordOr(1, "");
         if (Patterns.matches(word, "[0-9]{1,9}(\\.[0-9]{1,9})?")) {
             return Double.parseDouble(word);
         }
         if (!word.isEmpty()) {
-            remarks.differs(line, "this is not a number, so the default applies, as in keepalived; correct it");
+            line.differs("this is not a number, so the default applies, as in keepalived; correct it");
         }
-        return usual;
+        return fallback;
     }
 
     /**
@@ -86,7 +76,7 @@ final class KeepalivedCheck {
         }
         // Weir has one check per target. Prefer a checker that tests more than connectivity.
         Directive checker = checkers.stream()
-                .filter(one -> !Patterns.matches(one.keyword(), "(TCP|PING)_CHECK"))
+                .filter(one -> !one.is("(TCP|PING)_CHECK"))
                 .findFirst()
                 .orElse(checkers.getFirst());
         checkers.stream().filter(other -> other != checker).forEach(this::remarkExtraCheck);
@@ -96,106 +86,94 @@ final class KeepalivedCheck {
         checker.block.forEach(line -> take(checker, line, lines));
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("type", TYPES.getOrDefault(checker.keyword(), ""));
-        remarks.read(checker, () -> content(checker, lines, keys));
+        checker.read(() -> content(checker, lines, keys));
         int checked = (int) value(lines, "connect_port", port);
-        if (checked != 0 && checked != served && !Patterns.matches(checker.keyword(), "(MISC|PING)_CHECK")) {
+        if (checked != 0 && checked != served && !checker.is("(MISC|PING)_CHECK")) {
             keys.put("port", String.valueOf(checked));
         }
         Optional.ofNullable(lines.get("connect_ip"))
                 .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
-                .ifPresent(ip -> remarks.breaks(ip, Remarks.OWN_ADDRESS));
+                .ifPresent(ip -> ip.breaks(Remarks.OWN_ADDRESS));
         keys.putAll(timing(checker, lines));
         return keys;
     }
 
     private void remarkExtraCheck(Directive line) {
-        remarks.differs(
-                line,
+        line.differs(
                 "a target has one check with one request, so this one is left out; write a check of :type :command to ask for more");
     }
 
     private boolean isSkipped(Directive checker) {
-        boolean isEmpty = checker.keyword().equals("MISC_CHECK")
-                && checker.all("misc_path").findAny().isEmpty();
+        boolean isEmpty = checker.is("MISC_CHECK") && !checker.has("misc_path");
         if (isEmpty) {
-            remarks.differs(checker, "it has no misc_path, so keepalived skips it too; name its program, or remove it");
+            checker.differs("it has no misc_path, so keepalived skips it too; name its program, or remove it");
         }
         return isEmpty;
     }
 
     private void take(Directive checker, Directive line, Map<String, Directive> lines) {
         // nb_get_retry is the old name of retry, and was only valid in HTTP checkers.
-        String keyword =
-                line.keyword().equals("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
+        String keyword = line.is("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
             remarkExtraCheck(line);
         } else if (READ.contains(keyword) || INHERITED.contains(keyword)) {
             lines.put(keyword, line);
             line.block.forEach(inner -> take(checker, inner, lines));
         } else if (IGNORED.contains(keyword)) {
-            remarks.meaningless(line);
+            line.ignore();
         } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
-            remarks.differs(
-                    line,
+            line.differs(
                     "checks use the source address of this host's route to the server; allow that address on the server");
         } else if (keyword.equals("digest")) {
-            remarks.differs(line, "only the status is checked; set :expect to a text from the page");
+            line.differs("only the status is checked; set :expect to a text from the page");
         } else if (Patterns.matches(keyword, "misc_dynamic|regex_.*")) {
-            remarks.breaks(
-                    line,
+            line.breaks(
                     "Weir's checks pass only on exit code 0 or on matching text; change the check, or let a program call 'weir target weight'");
         } else {
-            remarks.differs(
-                    line, "keepalived does not know this in a checker, and ignores it too; correct or remove it");
+            line.differs("keepalived does not know this in a checker, and ignores it too; correct or remove it");
         }
     }
 
-    private double value(Map<String, Directive> lines, String keyword, double usual) {
+    private double value(Map<String, Directive> lines, String keyword, double fallback) {
         Directive line = lines.get(keyword);
-        return line == null ? usual : number(line, usual);
+        return line == null ? fallback : number(line, fallback);
     }
 
     private void content(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
-        BiConsumer<String, Consumer<Directive>> with =
+        BiConsumer<String, Consumer<Directive>> ifPresent =
                 (keyword, reader) -> Optional.ofNullable(lines.get(keyword)).ifPresent(reader);
         switch (checker.keyword()) {
             case "HTTP_GET", "SSL_GET" -> {
                 keys.put("path", "\"/\"");
                 keys.put("expected-codes", "[\"200-299\"]");
-                with.accept("path", line -> keys.put("path", Forms.string("/" + Patterns.without(line.word(1), "^/"))));
-                with.accept("status_code", line -> keys.put("expected-codes", Forms.ranges(line.from(1))));
-                with.accept("virtualhost", line -> keys.put("host", Forms.string(line.word(1))));
-                with.accept("regex", line -> keys.put("expect", Forms.regex(line.word(1))));
+                ifPresent.accept(
+                        "path", line -> keys.put("path", Forms.string("/" + Patterns.without(line.word(1), "^/"))));
+                ifPresent.accept("status_code", line -> keys.put("expected-codes", Forms.ranges(line.from(1))));
+                ifPresent.accept("virtualhost", line -> keys.put("host", Forms.string(line.word(1))));
+                ifPresent.accept("regex", line -> keys.put("expect", Forms.regex(line.word(1))));
             }
-            case "SMTP_CHECK" -> with.accept("helo_name", line -> keys.put("host", Forms.string(line.word(1))));
+            case "SMTP_CHECK" -> ifPresent.accept("helo_name", line -> keys.put("host", Forms.string(line.word(1))));
             case "DNS_CHECK" -> {
-                with.accept(
-                        "name",
-                        line -> keys.compute(
-                                "query", (_, _) -> line.word(1).equals(".") ? null : Forms.string(line.word(1))));
-                with.accept(
-                        "type",
-                        line -> remarks.differs(
-                                line,
-                                "Weir's query has a fixed type; for this one, write a check of :type :udp with :send"));
+                Directive name = lines.get("name");
+                if (name != null && !name.word(1).equals(".")) {
+                    keys.put("query", Forms.string(name.word(1)));
+                }
+                String fixedType =
+                        "Weir's query has a fixed type; for this one, write a check of :type :udp with :send";
+                ifPresent.accept("type", line -> line.differs(fixedType));
             }
             case "UDP_CHECK" -> {
-                with.accept("payload", line -> keys.put("send", bytes(line)));
-                with.accept(
-                        "require_reply",
-                        line -> keys.put(
-                                "expect",
-                                String.join("", line.from(1)).matches("\\p{XDigit}+")
-                                        ? bytes(line)
-                                        : Forms.regex("(?s).")));
+                ifPresent.accept("payload", line -> keys.put("send", bytes(line)));
+                ifPresent.accept("require_reply", line -> {
+                    boolean isHex = String.join("", line.from(1)).matches("\\p{XDigit}+");
+                    keys.put("expect", isHex ? bytes(line) : Forms.regex("(?s)."));
+                });
             }
             case "MISC_CHECK" -> {
                 Directive path = checker.all("misc_path").toList().getLast();
                 List<String> words = KeepalivedReader.words(path.word(1), false);
-                keys.put(
-                        "command",
-                        draft.command(
-                                path, Patterns.without(path.word(1), "\\s.*").replaceFirst(".*/", ""), words));
+                String program = Patterns.without(path.word(1), "\\s.*").replaceFirst(".*/", "");
+                keys.put("command", draft.command(path, program, words));
             }
             default -> {}
         }
@@ -209,21 +187,17 @@ final class KeepalivedCheck {
     }
 
     private Map<String, String> timing(Directive checker, Map<String, Directive> lines) {
-        boolean isScript = checker.keyword().equals("MISC_CHECK");
+        boolean isScript = checker.is("MISC_CHECK");
         double interval = value(lines, "delay_loop", 60);
         double timeout = isScript ? value(lines, "misc_timeout", interval) : value(lines, "connect_timeout", 5);
-        int retries =
-                (int) value(lines, "retry", isScript ? 0 : checker.keyword().equals("DNS_CHECK") ? 3 : 1);
+        int defaultRetries = checker.is("DNS_CHECK") ? 3 : 1;
+        int retries = (int) value(lines, "retry", isScript ? 0 : defaultRetries);
         if (retries > 0 && value(lines, "delay_before_retry", checker.keyword().endsWith("_GET") ? 3 : 1) < interval) {
-            remarks.differs(
-                    lines.getOrDefault("delay_before_retry", checker),
+            Directive delay = lines.getOrDefault("delay_before_retry", checker);
+            delay.differs(
                     "Weir repeats a failed check after the usual interval, so it detects a failed server later; shorten :interval-ms if that matters");
         }
-        return draft.timing(
-                lines.getOrDefault("connect_timeout", checker),
-                Math.round(interval * 1000),
-                Math.round(timeout * 1000),
-                1,
-                retries + 1);
+        Directive origin = lines.getOrDefault("connect_timeout", checker);
+        return draft.timing(origin, Math.round(interval * 1000), Math.round(timeout * 1000), 1, retries + 1);
     }
 }

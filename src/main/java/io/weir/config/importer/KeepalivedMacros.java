@@ -44,7 +44,7 @@ final class KeepalivedMacros {
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")
-                && KeepalivedReader.words(text + " .", false).stream().anyMatch("."::equals);
+                && KeepalivedReader.words(text + " .", false).contains(".");
     }
 
     /** Expands the conditions, parameters and loops in one line, which yields zero or more lines. */
@@ -59,29 +59,26 @@ final class KeepalivedMacros {
     }
 
     private void expand(Line line, String text, List<String> lines, int depth) {
-        spend(line, text, depth);
+        countExpansion(line, text, depth);
         Matcher condition = CONDITION.matcher(text);
         Matcher definition = DEFINITION.matcher(text);
         Matcher loop = LOOP.matcher(text);
         if (condition.matches()) {
-            remarks.differs(
-                    new Directive(line, List.of("@" + condition.group(2))),
-                    "the file was read as on the host " + host + "; import it on each host");
+            remarks.about(line, "@" + condition.group(2))
+                    .differs("the file was read as on the host " + host + "; import it on each host");
             if (condition.group(2).equals(host) == condition.group(1).isEmpty()) {
                 expand(line, condition.group(3), lines, depth + 1);
             }
         } else if (definition.matches()) {
             parameters.put(definition.group(1), definition.group(2));
         } else if (loop.matches()) {
-            loop(
-                    new Directive(line, List.of("~" + loop.group(1))),
-                    loop.group(2),
-                    () -> expand(line, loop.group(3), lines, depth + 1));
+            Directive header = remarks.about(line, "~" + loop.group(1));
+            loop(header, loop.group(2), () -> expand(line, loop.group(3), lines, depth + 1));
         } else {
             String replaced = PARAMETER.matcher(text).replaceAll(use -> {
                 String value =
                         parameters.getOrDefault(Objects.requireNonNullElse(use.group(1), use.group(2)), use.group());
-                spend(line, value, depth);
+                countExpansion(line, value, depth);
                 return Matcher.quoteReplacement(value);
             });
             if (replaced.equals(text)) {
@@ -92,7 +89,7 @@ final class KeepalivedMacros {
         }
     }
 
-    private void spend(Line line, String text, int depth) {
+    private void countExpansion(Line line, String text, int depth) {
         characters += text.length() + 16L;
         if (depth > InputFiles.MAX_DEPTH || characters > MAX_CHARACTERS) {
             throw new InvalidInput(line, "its parameters and sequences expand without end, or to more than 16 MiB");
@@ -120,22 +117,21 @@ final class KeepalivedMacros {
             return;
         }
         List<Integer> numbers =
-                rows.stream().skip(1).map(row -> whole(loop, row.getFirst())).toList();
+                rows.stream().skip(1).map(row -> integer(loop, row.getFirst())).toList();
         long last = numbers.getLast();
         long first = numbers.size() > 1 ? numbers.getFirst() : Long.signum(last);
-        long step = numbers.size() > 2 ? numbers.get(1) : last < first ? -1 : 1;
+        long direction = last < first ? -1 : 1;
+        long step = numbers.size() > 2 ? numbers.get(1) : direction;
         for (long value = first; step < 0 ? value >= last : value <= last; value += step) {
-            parameters.put(
-                    rows.getFirst().getFirst(),
-                    Long.toString(value, loop.keyword().equals("~SEQx") ? 16 : 10));
+            parameters.put(rows.getFirst().getFirst(), Long.toString(value, loop.is("~SEQx") ? 16 : 10));
             body.run();
         }
     }
 
-    private int whole(Directive loop, String text) {
+    private int integer(Directive loop, String text) {
         try {
             return Integer.decode(parameters.getOrDefault(text.replaceAll("[${}]", ""), text));
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException invalid) {
             throw loop.refusal("'" + text + "' is no number");
         }
     }

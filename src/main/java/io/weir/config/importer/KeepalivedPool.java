@@ -36,7 +36,6 @@ final class KeepalivedPool {
             "inhibit_on_failure");
 
     private final Draft draft;
-    private final Remarks remarks;
     private final Directive virtual;
     private final String name;
     private final Map<String, Directive> groups;
@@ -48,7 +47,6 @@ final class KeepalivedPool {
     /** @param groups the top-level blocks of the keepalived file, keyed by "keyword name" */
     KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
         this.draft = draft;
-        this.remarks = draft.remarks;
         this.virtual = virtual;
         this.name = name;
         this.groups = groups;
@@ -58,15 +56,12 @@ final class KeepalivedPool {
 
     Pool read(List<ImportedListener> listeners) {
         pool.options.put("mode", ":nat");
-        remarks.each(
-                virtual.block.stream()
-                        .filter(line -> Patterns.matches(line.keyword(), "lb_kind|lvs_method"))
-                        .toList(),
-                line -> pool.options.putAll(method(line)));
-        remarks.each(virtual.block, line -> take(line, listeners));
+        Directive.readEach(
+                Directive.select(virtual.block, "lb_kind|lvs_method"), line -> pool.options.putAll(method(line)));
+        Directive.readEach(virtual.block, line -> take(line, listeners));
         if (pool.servers.stream().filter(server -> !server.isBackup).count() > 1) {
             Directive scheduler = last("lb_algo|lvs_sched").orElse(virtual);
-            remarks.read(scheduler, () -> schedule(scheduler));
+            scheduler.read(() -> schedule(scheduler));
         }
         pool.servers.sort(Comparator.comparing(server -> server.isBackup));
         last("persistence_timeout").ifPresent(this::persistence);
@@ -82,9 +77,7 @@ final class KeepalivedPool {
     }
 
     private Optional<Directive> last(String keywords) {
-        return virtual.block.stream()
-                .filter(line -> Patterns.matches(line.keyword(), keywords))
-                .reduce((_, last) -> last);
+        return virtual.block.stream().filter(line -> line.is(keywords)).reduce((_, last) -> last);
     }
 
     private void take(Directive line, List<ImportedListener> listeners) {
@@ -92,22 +85,13 @@ final class KeepalivedPool {
             case "real_server" -> realServer(line, listeners);
             case "sorry_server" -> server(line, listeners).isBackup = true;
             case "sorry_server_lvs_method" -> requireSameMethod(line);
-            case "protocol",
-                    "lb_kind",
-                    "lvs_method",
-                    "lb_algo",
-                    "lvs_sched",
-                    "persistence_timeout",
-                    "persistence_granularity",
-                    "quorum",
-                    "sh-port",
-                    "mh-port",
-                    "flag-2" -> {}
+            // The directives of the next two cases are looked up where they are needed.
+            case "protocol", "lb_kind", "lvs_method", "lb_algo", "lvs_sched", "sh-port", "mh-port", "flag-2" -> {}
+            case "persistence_timeout", "persistence_granularity", "quorum" -> {}
             case "laddr_group_name" -> sources(line);
             case "hysteresis" -> {
                 if (check.number(line, 0) > 0) {
-                    remarks.differs(
-                            line,
+                    line.differs(
                             "Weir has no hysteresis: backups start and stop serving at the same number of servers");
                 }
             }
@@ -132,15 +116,12 @@ final class KeepalivedPool {
 
     private void other(Directive line) {
         if (IGNORED.contains(line.keyword())) {
-            remarks.meaningless(line);
+            line.ignore();
         } else if (!KeepalivedCheck.INHERITED.contains(line.keyword())) {
             Spelling.mistyped(line.keyword(), COMMON_KEYWORDS)
-                    .ifPresentOrElse(
-                            meant -> remarks.differs(
-                                    line,
-                                    "keepalived does not know this keyword, and ignores it too; '" + meant
-                                            + "' may be meant"),
-                            () -> remarks.unknown(line));
+                    .map(meant ->
+                            "keepalived does not know this keyword, and ignores it too; '" + meant + "' may be meant")
+                    .ifPresentOrElse(line::differs, line::reportUnknown);
         }
     }
 
@@ -162,8 +143,7 @@ final class KeepalivedPool {
                 }
             }
             default ->
-                remarks.differs(
-                        line,
+                line.differs(
                         "keepalived accepts NAT, DR and TUN only in capitals and falls back to NAT here, so Weir does too; for direct routing write :mode :dsr");
         }
         return keys;
@@ -185,8 +165,7 @@ final class KeepalivedPool {
                         .flatMap(entry -> KeepalivedVirtualServers.addresses(entry, entry.keyword()).stream())
                         .toList();
         if (addresses.isEmpty() || addresses.size() > ProxyOption.SOURCES_OF_FAMILY) {
-            remarks.differs(
-                    line,
+            line.differs(
                     "its group is not in the file or has more than 16 addresses, so Weir chooses the source address; list up to 16 as :source-addresses");
         } else {
             pool.options.put("source-addresses", Forms.strings(addresses));
@@ -201,26 +180,22 @@ final class KeepalivedPool {
         if (pool.options.containsValue(":dsr")) {
             if (written != 0
                     && listeners.stream().anyMatch(listener -> !listener.ports().equals(PortRange.of(written)))) {
-                remarks.differs(
-                        line,
+                line.differs(
                         "direct routing keeps the port that the client asked for, in IPVS as in Weir; this port is used only for health checks");
             }
             server.port = 0;
         }
         PortRange ports = listeners.getFirst().ports();
-        int served = server.port == 0
-                        && listeners.stream().allMatch(one -> one.ports().equals(ports))
-                        && ports.isOnePort()
-                ? ports.first()
-                : server.port;
-        server.check = check.of(line, written, served);
+        boolean isOnePort = ports.isOnePort()
+                && listeners.stream().allMatch(one -> one.ports().equals(ports));
+        server.check = check.of(line, written, server.port == 0 && isOnePort ? ports.first() : server.port);
         pool.servers.add(server);
         return server;
     }
 
     private void realServer(Directive real, List<ImportedListener> listeners) {
         Server server = server(real, listeners);
-        remarks.each(real.block, line -> {
+        Directive.readEach(real.block, line -> {
             switch (line.keyword()) {
                 case "weight" -> server.weight = (int) check.number(line, 1);
                 case "uthreshold" -> server.maxConnections = (int) check.number(line, 0);
@@ -229,11 +204,10 @@ final class KeepalivedPool {
                     String script = KeepalivedReader.words(line.word(1), false).stream()
                             .map(Forms::quoted)
                             .collect(Collectors.joining(" "));
-                    String status = line.keyword().equals("notify_up") ? "healthy" : "unhealthy";
-                    notices.put(
-                            line,
-                            Forms.quoted(server.endpoint(server.port) + (server.port == 0 ? ":" : ""))
-                                    + (server.port == 0 ? "*" : "") + "' " + status + "') exec " + script + ";;");
+                    String status = line.is("notify_up") ? "healthy" : "unhealthy";
+                    String target = server.endpoint(server.port);
+                    String pattern = server.port == 0 ? Forms.quoted(target + ":") + "*" : Forms.quoted(target);
+                    notices.put(line, pattern + "' " + status + "') exec " + script + ";;");
                 }
                 default -> {
                     if (!KeepalivedCheck.isChecker(line)) {
@@ -264,11 +238,11 @@ final class KeepalivedPool {
             }
             case "sed", "nq", "twos", "ovf", "lblc", "lblcr", "dh" -> {
                 pool.options.put("algorithm", ":least-connections");
-                remarks.differs(line, "Weir selects the server with the fewest connections relative to its weight");
+                line.differs("Weir selects the server with the fewest connections relative to its weight");
             }
             default -> {
                 pool.options.put("algorithm", ":least-connections");
-                remarks.differs(line, "this is not an IPVS scheduler, so wlc applies, as in keepalived; correct it");
+                line.differs("this is not an IPVS scheduler, so wlc applies, as in keepalived; correct it");
             }
         }
     }
@@ -281,7 +255,7 @@ final class KeepalivedPool {
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("timeout-sec", Draft.seconds(seconds * 1000));
         last("persistence_granularity")
-                .ifPresent(mask -> remarks.read(mask, () -> {
+                .ifPresent(mask -> mask.read(() -> {
                     if (mask.word(1).contains(".")) {
                         keys.put("prefix-v4", String.valueOf(MatchKeys.maskLength(mask, mask.word(1))));
                     } else {
@@ -294,10 +268,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /**
-     * Converts keepalived's quorum to :min-targets. The quorum is the minimum total weight of the healthy servers. It
-     * is converted only if there is a backup server (sorry_server).
-     */
+    /** Converts the quorum, the minimum total weight of healthy servers, to :min-targets if there is a backup. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")
@@ -308,12 +279,11 @@ final class KeepalivedPool {
                 .min()
                 .orElse(1);
         int servers = Math.ceilDiv((int) check.number(line, 1), lightest);
-        if (servers > 1 && last("sorry_server").isPresent()) {
+        if (servers > 1 && virtual.has("sorry_server")) {
             pool.options.put("min-targets", String.valueOf(Math.min(servers, Group.MAX_TARGETS)));
-            remarks.differs(
-                    line, "Weir counts servers, not weights, and the remaining servers serve together with the backup");
+            line.differs("Weir counts servers, not weights, and the remaining servers serve together with the backup");
         } else {
-            remarks.meaningless(line);
+            line.ignore();
         }
     }
 }

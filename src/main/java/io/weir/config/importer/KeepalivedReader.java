@@ -29,9 +29,7 @@ public final class KeepalivedReader {
     /** The indices of a directive's first and last line in {@link #text}. */
     record Span(int first, int last) {}
 
-    /**
-     * Keywords that start a new directive even in the middle of a line, as in {@code url { path / status_code 200 }}.
-     */
+    /** Keywords that start a new directive even within a line, as in {@code url { path / status_code 200 }}. */
     private static final Set<String> INLINE = Remarks.keywords("""
             weight path status_code digest connect_port connect_timeout retry nb_get_retry delay_before_retry delay_loop lb_algo lb_kind lvs_sched
             lvs_method protocol persistence_timeout real_server url TCP_CHECK HTTP_GET SSL_GET""");
@@ -78,9 +76,7 @@ public final class KeepalivedReader {
     List<Directive> directives(Path file, List<String> lines) {
         read(file, lines, 0);
         if (!open.isEmpty()) {
-            throw open.getFirst()
-                    .refusal("the file ends before the '}' of this "
-                            + open.getFirst().keyword());
+            throw open.getFirst().unclosed();
         }
         return top;
     }
@@ -101,7 +97,7 @@ public final class KeepalivedReader {
                     macros.map(all -> all.expand(line, whole.toString())).orElse(List.of(whole.toString()))) {
                 List<String> words = words(expanded, true);
                 if (!words.isEmpty() && Patterns.matches(words.getFirst(), "include[rmwba]?")) {
-                    include(new Directive(line, words(expanded, false)), depth);
+                    include(new Directive(draft.remarks, line, words(expanded, false)), depth);
                 } else {
                     take(line, words);
                 }
@@ -121,11 +117,11 @@ public final class KeepalivedReader {
                     .filter(file -> macros.isPresent() || Files.isRegularFile(file))
                     .forEach(file -> files.put(file, draft.files.named(file)));
             if (files.isEmpty()) {
-                draft.remarks.differs(include, Remarks.NO_MATCH);
+                include.differs(Remarks.NO_MATCH);
             }
         };
         if (macros.isPresent()) {
-            draft.remarks.read(include, readFiles); // reports an unreadable file instead of failing
+            include.read(readFiles); // reports an unreadable file instead of failing
         } else {
             readFiles.run();
         }
@@ -154,7 +150,7 @@ public final class KeepalivedReader {
                 add(line, words);
             }
             if (isBrace) {
-                brace(new Directive(line, List.of(token)));
+                brace(draft.remarks.about(line, token));
             } else {
                 words.add(token);
             }
@@ -164,20 +160,20 @@ public final class KeepalivedReader {
 
     /** Skips a "//" comment. As in keepalived, a "{" at the end of the comment still opens a block. */
     private void slashComment(Line line, List<String> before, String lastToken) {
-        draft.remarks.differs(
-                new Directive(line, List.of("//")),
+        Directive comment = draft.remarks.about(line, "//");
+        comment.differs(
                 "this is skipped as a comment, which keepalived does not know and only logs; begin comments with #");
         boolean opensBlock = !before.isEmpty() && lastToken.equals("{");
         add(line, before);
         if (opensBlock) {
-            brace(new Directive(line, List.of(lastToken)));
+            brace(draft.remarks.about(line, lastToken));
         }
     }
 
     private void add(Line line, List<String> words) {
         if (!words.isEmpty()) {
             draft.files.countDirective(line);
-            Directive directive = new Directive(line, words);
+            Directive directive = new Directive(draft.remarks, line, words);
             siblings().add(directive);
             spans.put(directive, new Span(text.size() - 1, text.size() - 1));
             words.clear();
@@ -191,8 +187,7 @@ public final class KeepalivedReader {
             }
             open.push(siblings().getLast());
         } else if (open.isEmpty()) {
-            draft.remarks.differs(
-                    brace,
+            brace.differs(
                     "this brace closes nothing, and keepalived ignores it; check whether a block above ends too early");
         } else {
             spans.computeIfPresent(open.pop(), (_, span) -> new Span(span.first(), text.size() - 1));

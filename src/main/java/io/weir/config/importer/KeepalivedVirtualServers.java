@@ -17,32 +17,27 @@ final class KeepalivedVirtualServers {
     private static final int MAX_RANGE = 4096;
 
     private final Draft draft;
-    private final Remarks remarks;
-    private final List<Directive> top;
     private final Map<String, Directive> groups = new HashMap<>();
-    private final Map<List<Object>, Directive> taken = new HashMap<>();
+    private final Map<Object, Directive> taken = new HashMap<>();
 
-    KeepalivedVirtualServers(Draft draft, List<Directive> top) {
+    KeepalivedVirtualServers(Draft draft) {
         this.draft = draft;
-        this.remarks = draft.remarks;
-        this.top = top;
     }
 
     /** Whether a top-level directive configures IPVS. */
     static boolean isIpvsBlock(Directive directive) {
-        return Patterns.matches(directive.keyword(), "virtual_server(_group)?|local_address_group|SSL");
+        return directive.is("virtual_server(_group)?|local_address_group|SSL");
     }
 
-    void read() {
+    void read(List<Directive> top) {
         top.stream()
                 .filter(KeepalivedVirtualServers::isIpvsBlock)
                 .forEach(group -> groups.put(group.keyword() + " " + group.wordOr(1, ""), group));
-        remarks.each(top, directive -> {
-            if (directive.keyword().equals("virtual_server")) {
+        Directive.readEach(top, directive -> {
+            if (directive.is("virtual_server")) {
                 virtualServer(directive);
-            } else if (directive.keyword().equals("SSL")) {
-                remarks.differs(
-                        directive,
+            } else if (directive.is("SSL")) {
+                directive.differs(
                         "checks neither present nor verify a certificate; write a check of :type :command if the servers ask for one");
             } else if (!isIpvsBlock(directive)) {
                 misplaced(directive);
@@ -51,13 +46,10 @@ final class KeepalivedVirtualServers {
     }
 
     private void misplaced(Directive directive) {
-        if (Patterns.matches(directive.keyword(), "(real|virtual|sorry)_server")) {
-            remarks.breaks(
-                    directive,
-                    "keepalived ignores it in this place; check the lines above for a wrong brace or keyword");
-        } else if (Patterns.matches(directive.keyword(), "lvs_timeouts")) {
-            remarks.differs(
-                    directive,
+        if (directive.is("(real|virtual|sorry)_server")) {
+            directive.breaks("keepalived ignores it in this place; check the lines above for a wrong brace or keyword");
+        } else if (directive.is("lvs_timeouts")) {
+            directive.differs(
                     "Weir keeps idle connections while it has room; :connection-timeout-sec sets the minimum time");
         } else {
             directive.block.forEach(this::misplaced);
@@ -69,9 +61,8 @@ final class KeepalivedVirtualServers {
                 .reduce((_, last) -> last)
                 .map(protocol -> protocol.word(1).toUpperCase(Locale.ROOT))
                 .orElse("UDP");
-        if (server.all("protocol").findAny().isEmpty()) {
-            remarks.differs(
-                    server,
+        if (!server.has("protocol")) {
+            server.differs(
                     "no protocol is set, so the service is UDP, as in keepalived; write 'protocol TCP' if that is meant");
         }
         if (name.equals("SCTP")) {
@@ -85,7 +76,7 @@ final class KeepalivedVirtualServers {
             if (group == null) {
                 throw server.refusal("there is no virtual_server_group '" + server.word(2) + "'");
             }
-            remarks.each(group.block, entry -> listeners.addAll(listeners(entry, 0, protocol)));
+            Directive.readEach(group.block, entry -> listeners.addAll(listeners(entry, 0, protocol)));
         } else {
             listeners.addAll(listeners(server, 1, protocol));
         }
@@ -101,12 +92,10 @@ final class KeepalivedVirtualServers {
     }
 
     private boolean isTaken(ImportedListener listener, Directive server) {
-        Directive first = taken.putIfAbsent(List.of(listener.address(), listener.ports(), listener.protocol()), server);
+        Directive first = taken.putIfAbsent(listener.socket(), server);
         if (first != null) {
-            remarks.differs(
-                    server,
-                    "it is left out, because " + first.line
-                            + " has this service too, and IPVS can have it once; remove one");
+            server.differs("it is left out, because " + first.line
+                    + " has this service too, and IPVS can have it once; remove one");
         }
         return first != null;
     }
@@ -127,23 +116,17 @@ final class KeepalivedVirtualServers {
     static List<IpAddress> addresses(Directive entry, String text) {
         String[] ends =
                 Patterns.matches(text, "[0-9a-fA-F.:]+-[0-9a-fA-F.:]+") ? text.split("-", 2) : new String[] {text};
-        boolean isPrefix = Patterns.matches(text, "[0-9a-fA-F.:]+/[0-9]+")
-                && !entry.keyword().equals("virtual_server");
+        boolean isPrefix = Patterns.matches(text, "[0-9a-fA-F.:]+/[0-9]+") && !entry.is("virtual_server");
         IpAddress first = isPrefix
                 ? MatchKeys.prefix(entry, text).address()
                 : entry.address(ends[0].replaceFirst("/[0-9]+$", ""));
         long count = 1;
         if (isPrefix) {
-            count = 1L
-                    << Math.min(
-                            first.family().bits()
-                                    - MatchKeys.prefix(entry, text).prefixLength(),
-                            32);
+            int hostBits = first.family().bits() - MatchKeys.prefix(entry, text).prefixLength();
+            count = 1L << Math.min(hostBits, 32);
         } else if (ends.length == 2) {
-            count = entry.address(ends[1].matches(".*[.:].*") ? ends[1] : ends[0].replaceFirst("[^.:]*$", ends[1]))
-                            .low()
-                    - first.low()
-                    + 1;
+            String last = ends[1].matches(".*[.:].*") ? ends[1] : ends[0].replaceFirst("[^.:]*$", ends[1]);
+            count = entry.address(last).low() - first.low() + 1;
         }
         if (count < 1 || count > MAX_RANGE) {
             throw new Unsupported("Weir lists each address, and this range is empty or has more than " + MAX_RANGE

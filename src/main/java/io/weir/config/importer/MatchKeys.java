@@ -12,8 +12,7 @@ import java.util.Set;
 
 /**
  * The client prefixes and server names that the imported rules mention. {@link Routing} evaluates the rules for one
- * sample connection per prefix and name. One more sample stands for all clients that no rule mentions, because the
- * rules treat those clients alike. Likewise, one sample stands for all server names that no rule mentions.
+ * sample connection per prefix and name, plus one sample for all other clients and one for all other names.
  */
 final class MatchKeys {
 
@@ -40,9 +39,10 @@ final class MatchKeys {
                     "lists of clients hold addresses, not names; write the addresses of " + parts[0] + " in its place");
         }
         IpAddress address = origin.address(parts[0]);
-        int length = parts.length == 1
-                ? address.family().bits()
-                : parts[1].contains(".") ? maskLength(origin, parts[1]) : origin.number(parts[1]);
+        if (parts.length == 1) {
+            return Cidr.of(address);
+        }
+        int length = parts[1].contains(".") ? maskLength(origin, parts[1]) : origin.number(parts[1]);
         if (length > address.family().bits()) {
             throw origin.refusal("'" + text + "' is no prefix");
         }
@@ -57,10 +57,7 @@ final class MatchKeys {
         return Integer.bitCount(bits);
     }
 
-    /**
-     * Returns the longest prefix in {@code prefixes} that contains {@code inner}. Prefixes that are longer than
-     * {@code maxLength} bits are ignored.
-     */
+    /** Returns the longest of the prefixes that contains {@code inner} and has at most {@code maxLength} bits. */
     static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.config.importer.Import.Effect;
 import io.weir.model.SniRoute;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,9 +15,6 @@ import java.util.regex.Pattern;
  */
 record NamePattern(String domain, boolean itself, boolean below) {
 
-    static final String ONE_LABEL =
-            "a wildcard in Weir matches one label: give names with more labels a route of their own";
-
     static final String TAKEN_AS_END =
             "this is treated as the end of the name; give names that continue after it a route of their own";
 
@@ -28,27 +25,20 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(name), true, false);
     }
 
-    /**
-     * Returns the pattern for a suffix. The suffix "example.com" matches that domain and its subdomains. The suffix
-     * ".example.com" matches only the subdomains.
-     */
+    /** The suffix "example.com" matches that domain and its subdomains; ".example.com" matches only the subdomains. */
     static NamePattern suffix(String end) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /**
-     * Converts a regex to a name pattern.
-     *
-     * @throws Unsupported unless the regex describes one fixed name or one fixed suffix
-     */
-    static NamePattern regex(String expression, Consumer<String> difference) {
+    /** Converts a regex. Throws {@link Unsupported} unless it describes one fixed name or one fixed suffix. */
+    static NamePattern regex(String expression, Directive origin) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {
             throw new Unsupported(
                     "Weir routes by whole names and by *.domain, not by regular expressions; list the names");
         }
         if (!expression.endsWith("$")) {
-            difference.accept(TAKEN_AS_END);
+            origin.differs(Effect.LONGER_NAMES, TAKEN_AS_END);
         }
         String name =
                 (parts.group("dot") == null ? "" : ".") + parts.group("domain").replace("\\", "");
@@ -60,7 +50,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
             if (!name.contains("*")) {
                 return SniRoute.normalised(name);
             }
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException invalid) {
             // Fall through to the exception below, which covers both invalid names and wildcards.
         }
         throw new Unsupported("'" + name
@@ -69,11 +59,22 @@ record NamePattern(String domain, boolean itself, boolean below) {
 
     /** Returns the SNI route names for this pattern: the domain, {@code *.domain}, or both. */
     List<String> keys() {
-        return !below ? List.of(domain) : itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
+        if (!below) {
+            return List.of(domain);
+        }
+        return itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
     }
 
     boolean matches(String name) {
         int rest = name.length() - domain.length();
         return name.endsWith(domain) && (rest == 0 ? itself : below && name.charAt(rest - 1) == '.');
+    }
+
+    void warnIfWildcard(Directive origin) {
+        if (below) {
+            origin.differs(
+                    Effect.LONGER_NAMES,
+                    "a wildcard in Weir matches one label: give names with more labels a route of their own");
+        }
     }
 }

@@ -6,67 +6,51 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Converts the top level of an nginx file and its {@code stream} block. The file may also be just the body of that
- * block.
- */
-final class NginxFile {
+/** Converts the top level of an nginx file and its stream block. The file may also be just that block's body. */
+record NginxFile(Draft draft, List<Directive> top) {
 
-    private static final Pattern PROCESS_KEYWORDS = Pattern.compile(
-            "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine");
+    private static final String PROCESS_KEYWORDS =
+            "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine";
     /** The directives allowed in a server block that serves only nginx's status page. */
-    private static final Pattern STATUS_PAGE_KEYWORDS = Pattern.compile(
+    private static final String STATUS_PAGE_KEYWORDS =
             "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
-                    + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header");
-
-    private final Draft draft;
-    private final Remarks remarks;
-    private final List<Directive> top;
-
-    NginxFile(Draft draft, List<Directive> top) {
-        this.draft = draft;
-        this.remarks = draft.remarks;
-        this.top = top;
-    }
+                    + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header";
 
     void read() {
-        boolean isBody = top.stream().noneMatch(directive -> directive.keyword().equals("stream"));
+        boolean isBody = top.stream().noneMatch(directive -> directive.is("stream"));
         List<Directive> stream = new ArrayList<>();
         for (Directive directive : top) {
-            if (directive.keyword().equals("stream")) {
+            if (directive.is("stream")) {
                 stream.addAll(directive.block);
-            } else if (directive.keyword().equals("http")) {
+            } else if (directive.is("http")) {
                 http(directive);
-            } else if (directive.keyword().equals("mail")
-                    || directive.all("location").findAny().isPresent()) {
-                remarks.breaks(directive, "Weir reads neither HTTP nor mail; keep nginx running for this block");
-            } else if (PROCESS_KEYWORDS.matcher(directive.keyword()).matches()) {
-                remarks.meaningless(directive);
+            } else if (directive.is("mail") || directive.has("location")) {
+                directive.breaks("Weir reads neither HTTP nor mail; keep nginx running for this block");
+            } else if (directive.is(PROCESS_KEYWORDS)) {
+                directive.ignore();
             } else if (isBody) {
                 stream.add(directive);
             } else {
-                remarks.unknown(directive);
+                directive.reportUnknown();
             }
         }
         stream(stream);
     }
 
     private void http(Directive http) {
-        http.all("server").filter(NginxFile::isStatusPage).forEach(page -> remarks.affects(page, Effect.OWN_PAGE));
+        http.all("server")
+                .filter(NginxFile::isStatusPage)
+                .forEach(page -> draft.remarks.affects(page, Effect.OWN_PAGE));
         if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
-            remarks.breaks(
-                    http,
-                    "Weir does not read HTTP, so these sites are not imported; keep nginx running for this block");
+            http.breaks("Weir does not read HTTP, so these sites are not imported; keep nginx running for this block");
         } else if (http.all("include")
                 .anyMatch(include -> !include.wordOr(1, "").endsWith("mime.types"))) {
             draft.mayHaveSites = true;
-            remarks.differs(
-                    http, "the files that it includes were not read; if they have sites, keep nginx running for them");
+            http.differs("the files that it includes were not read; if they have sites, keep nginx running for them");
         } else {
-            remarks.meaningless(http);
+            http.ignore();
         }
     }
 
@@ -76,10 +60,8 @@ final class NginxFile {
                 .toList();
         return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
                 && all.stream()
-                        .allMatch(inner ->
-                                STATUS_PAGE_KEYWORDS.matcher(inner.keyword()).matches()
-                                        || (inner.keyword().equals("return")
-                                                && inner.wordOr(1, "").startsWith("4")));
+                        .allMatch(inner -> inner.is(STATUS_PAGE_KEYWORDS)
+                                || (inner.is("return") && inner.wordOr(1, "").startsWith("4")));
     }
 
     private void stream(List<Directive> body) {
@@ -87,7 +69,7 @@ final class NginxFile {
         Map<String, Directive> variables = new HashMap<>();
         List<Directive> servers = new ArrayList<>();
         List<Directive> inherited = new ArrayList<>();
-        remarks.each(body, directive -> {
+        Directive.readEach(body, directive -> {
             switch (directive.keyword()) {
                 case "upstream" -> upstreams.declare(directive);
                 case "map", "geo", "split_clients" ->
@@ -98,7 +80,7 @@ final class NginxFile {
         });
         List<NginxServer> read = new ArrayList<>();
         Map<Object, List<NginxServer>> sharers = new HashMap<>();
-        remarks.each(servers, block -> {
+        Directive.readEach(servers, block -> {
             NginxServer server = new NginxServer(draft, block, upstreams, variables);
             server.read(inherited);
             read.add(server);
@@ -108,6 +90,6 @@ final class NginxFile {
             });
         });
         read.forEach(server -> server.addService(sharers));
-        upstreams.unused().forEach(upstream -> remarks.differs(upstream, Remarks.UNUSED));
+        upstreams.unused().forEach(upstream -> upstream.differs(Remarks.UNUSED));
     }
 }

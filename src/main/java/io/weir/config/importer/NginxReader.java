@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -23,14 +24,11 @@ record NginxReader(Draft draft, Path main) {
 
     private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
         List<Path> files = InputFiles.matching(InputFiles.resolveSibling(main, include.word(1), include), include);
-        if (files.isEmpty()
-                && owner.filter(block -> block.keyword().matches("server|geo|map"))
-                        .isPresent()) {
-            draft.remarks.breaks(
-                    include,
+        if (files.isEmpty() && owner.filter(block -> block.is("server|geo|map")).isPresent()) {
+            include.breaks(
                     "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
         } else if (files.isEmpty() && !include.word(1).contains("modules")) {
-            draft.remarks.differs(include, Remarks.NO_MATCH);
+            include.differs(Remarks.NO_MATCH);
         }
         files.forEach(file -> new Text(file, draft.files.named(file)).block(into, depth + 1, Optional.empty()));
     }
@@ -58,16 +56,14 @@ record NginxReader(Draft draft, Path main) {
                 Directive directive = directive();
                 if (next() == '{') {
                     body(directive, depth);
-                } else if (directive.keyword().equals("include") && !isInHttp) {
-                    draft.remarks.read(directive, () -> include(directive, into, depth, owner));
+                } else if (directive.is("include") && !isInHttp) {
+                    directive.read(() -> include(directive, into, depth, owner));
                     continue;
                 }
                 into.add(directive);
             }
             if (at == text.length() && owner.isPresent()) {
-                throw owner.get()
-                        .refusal("the file ends before the '}' of this "
-                                + owner.get().keyword());
+                throw owner.get().unclosed();
             }
             if (at < text.length() && owner.isEmpty()) {
                 throw refusal("this '}' closes nothing");
@@ -79,12 +75,12 @@ record NginxReader(Draft draft, Path main) {
             if (directive.keyword().endsWith("_by_lua_block")) {
                 for (int open = 1; open > 0 && at < text.length(); ) {
                     char next = next();
-                    open += next == '{' ? 1 : next == '}' ? -1 : 0;
+                    open += (next == '{' ? 1 : 0) - (next == '}' ? 1 : 0);
                 }
                 return;
             }
             boolean wasInHttp = isInHttp;
-            isInHttp |= directive.keyword().equals("http");
+            isInHttp |= directive.is("http");
             block(directive.block, depth + 1, Optional.of(directive));
             isInHttp = wasInHttp;
         }
@@ -103,7 +99,7 @@ record NginxReader(Draft draft, Path main) {
             if (at == text.length() || text.charAt(at) == '}') {
                 throw new InvalidInput(start, "'" + words.getFirst() + "' does not end with a ';'");
             }
-            return new Directive(start, words);
+            return new Directive(draft.remarks, start, words);
         }
 
         private String word() {
@@ -156,15 +152,12 @@ record NginxReader(Draft draft, Path main) {
         }
         Map<String, Long> seconds =
                 Map.of("m", 60L, "h", 3600L, "d", 86_400L, "w", 604_800L, "M", 2_592_000L, "y", 31_536_000L);
-        return Pattern.compile("([0-9]+)([a-zM]*)")
-                .matcher(time)
-                .results()
-                .mapToLong(part -> part.group(2).equals("ms")
-                        ? Long.parseLong(part.group(1))
-                        : 1000
-                                * Math.min(
-                                        Integer.MAX_VALUE,
-                                        Long.parseLong(part.group(1)) * seconds.getOrDefault(part.group(2), 1L)))
-                .sum();
+        long millis = 0;
+        Matcher part = Pattern.compile("([0-9]+)([a-zM]*)").matcher(time);
+        while (part.find()) {
+            long amount = Long.parseLong(part.group(1)) * seconds.getOrDefault(part.group(2), 1L);
+            millis += part.group(2).equals("ms") ? amount : 1000 * Math.min(Integer.MAX_VALUE, amount);
+        }
+        return millis;
     }
 }

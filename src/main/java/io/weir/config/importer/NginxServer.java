@@ -4,7 +4,6 @@ package io.weir.config.importer;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import io.weir.model.ProxyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,23 +13,23 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** A {@code server} block of nginx's stream module, including the directives that it inherits. */
 final class NginxServer {
 
-    private static final Pattern IGNORED = Pattern.compile("""
+    private static final String IGNORED = """
             (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
-            | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""");
+            | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""";
     private static final Set<String> SWITCHES =
             Remarks.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
+    private static final Set<String> SETTINGS = Remarks.keywords("""
+            proxy_pass proxy_timeout proxy_requests proxy_responses proxy_next_upstream_tries proxy_bind preread_timeout
+            health_check""");
     private static final long DEFAULT_PROXY_TIMEOUT_MS = 600_000;
 
     private final Draft draft;
-    private final Remarks remarks;
     private final Directive server;
     private final NginxUpstreams upstreams;
     private final NginxVariables variables;
@@ -48,41 +47,34 @@ final class NginxServer {
 
     NginxServer(Draft draft, Directive server, NginxUpstreams upstreams, Map<String, Directive> definitions) {
         this.draft = draft;
-        this.remarks = draft.remarks;
         this.server = server;
         this.upstreams = upstreams;
-        this.variables = new NginxVariables(remarks, definitions);
+        this.variables = new NginxVariables(definitions);
     }
 
     void read(List<Directive> inherited) {
-        boolean hasOwnRules = server.block.stream().anyMatch(NginxServer::isRule);
-        remarks.each(
-                inherited.stream()
-                        .filter(directive -> !hasOwnRules || !isRule(directive))
-                        .toList(),
-                this::take);
-        remarks.each(server.block, this::take);
-        if (server.all("listen").findAny().isEmpty()) {
+        List<Directive> applicable = new ArrayList<>(inherited);
+        if (server.has("allow") || server.has("deny")) {
+            applicable.removeIf(directive -> directive.is("allow|deny"));
+        }
+        Directive.readEach(applicable, this::take);
+        Directive.readEach(server.block, this::take);
+        if (!server.has("listen")) {
             throw server.refusal("this server has no listen");
         }
         if (isOn("proxy_ssl", false)) {
-            remarks.breaks(values.getOrDefault("proxy_ssl", server), Remarks.NO_TLS);
+            values.getOrDefault("proxy_ssl", server).breaks(Remarks.NO_TLS);
         }
         Directive pass = values.get("proxy_pass");
         if (pass == null) {
             throw new Unsupported("it is left out, because it has no proxy_pass; leave this service where it is");
         }
-        remarks.read(pass, () -> pass(pass));
-    }
-
-    private static boolean isRule(Directive directive) {
-        return Patterns.matches(directive.keyword(), "allow|deny");
+        pass.read(() -> pass(pass));
     }
 
     private void take(Directive directive) {
         String keyword = directive.keyword();
-        if (!Patterns.matches(
-                        keyword,
+        if (!directive.is(
                         "listen|set|server_name|health_check|.*log.*|ssl_.*|proxy_(ssl_.*|bind)|resolver|limit_conn.*|match|.*_by_lua.*|js_.*")
                 && directive.words.size() > 2
                 && !Patterns.matches(directive.word(1), "[0-9]+[a-z]+")) {
@@ -93,15 +85,7 @@ final class NginxServer {
             case "allow", "deny" -> rule(directive);
             case "set" -> variables.set(directive);
             case "server_name" -> directive.word(1);
-            case "proxy_pass",
-                    "proxy_timeout",
-                    "proxy_requests",
-                    "proxy_responses",
-                    "proxy_next_upstream_tries",
-                    "proxy_bind",
-                    "preread_timeout",
-                    "health_check" -> values.put(keyword, directive);
-            case "resolver" -> remarks.differs(directive, Remarks.RESOLVERS);
+            case "resolver" -> directive.differs(Remarks.RESOLVERS);
             case "limit_conn" ->
                 throw new Unsupported(
                         "Weir limits the rate of a client's new connections, not their number; set :rate-limits");
@@ -111,24 +95,24 @@ final class NginxServer {
                 }
             }
             default -> {
-                if (SWITCHES.contains(keyword)) {
-                    if (!Patterns.matches(directive.word(1), "(?i)on|off")) {
-                        throw directive.refusal("'" + keyword + "' is on or off");
-                    }
+                if (SWITCHES.contains(keyword) && !Patterns.matches(directive.word(1), "(?i)on|off")) {
+                    throw directive.refusal("'" + keyword + "' is on or off");
+                }
+                if (SWITCHES.contains(keyword) || SETTINGS.contains(keyword)) {
                     values.put(keyword, directive);
-                } else if (IGNORED.matcher(keyword).matches()) {
-                    remarks.meaningless(directive);
+                } else if (Patterns.matches(keyword, IGNORED)) {
+                    directive.ignore();
                 } else {
-                    remarks.unknown(directive);
+                    directive.reportUnknown();
                 }
             }
         }
     }
 
-    private boolean isOn(String keyword, boolean usually) {
+    private boolean isOn(String keyword, boolean fallback) {
         return value(keyword)
                 .map(directive -> directive.word(1).equalsIgnoreCase("on"))
-                .orElse(usually);
+                .orElse(fallback);
     }
 
     private Optional<Directive> value(String keyword) {
@@ -143,9 +127,9 @@ final class NginxServer {
         }
         for (String option : listen.from(2)) {
             if (option.equals("ssl")) {
-                remarks.breaks(listen, Remarks.NO_TLS);
+                listen.breaks(Remarks.NO_TLS);
             } else if (option.equals("proxy_protocol")) {
-                remarks.breaks(listen, Remarks.NO_PROXY_HEADER);
+                listen.breaks(Remarks.NO_PROXY_HEADER);
             } else if (!Patterns.matches(
                     option,
                     "udp|reuseport|bind|deferred|default_server|(backlog|rcvbuf|sndbuf|fastopen|ipv6only|so_keepalive)=.*")) {
@@ -155,24 +139,20 @@ final class NginxServer {
         int colon = place.lastIndexOf(':');
         IpAddress address = ImportedListener.address(listen, place.substring(0, Math.max(colon, 0)));
         boolean isDual = address.equals(ImportedListener.ANY_V6) && listen.words.contains("ipv6only=off");
+        Protocol protocol = listen.words.contains("udp") ? Protocol.UDP : Protocol.TCP;
         for (IpAddress one : isDual ? List.of(ImportedListener.ANY_V4, address) : List.of(address)) {
-            listeners.add(new ImportedListener(
-                    listen,
-                    one,
-                    listen.ports(place.substring(colon + 1)),
-                    listen.words.contains("udp") ? Protocol.UDP : Protocol.TCP,
-                    ""));
+            listeners.add(new ImportedListener(listen, one, listen.ports(place.substring(colon + 1)), protocol, ""));
         }
     }
 
     private void rule(Directive rule) {
         List<Cidr> prefixes = switch (rule.word(1)) {
-            case "all" -> List.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0));
+            case "all" -> ImportedListener.ALL_CLIENTS;
             case "unix:" -> List.of();
             default -> List.of(MatchKeys.prefix(rule, rule.word(1)));
         };
         prefixes.forEach(prefix -> firstRule.putIfAbsent(prefix, allows.size()));
-        allows.add(rule.keyword().equals("allow"));
+        allows.add(rule.is("allow"));
         variables.matchKeys.prefixes.addAll(prefixes);
     }
 
@@ -191,15 +171,11 @@ final class NginxServer {
     private void pass(Directive pass) {
         Function<Connection, String> destination = variables.template(pass, pass.word(1), isOn("ssl_preread", false));
         boolean isUdp = listeners.stream().allMatch(listener -> listener.protocol() == Protocol.UDP);
-        NginxUpstreams.Use use = new NginxUpstreams.Use(
-                isUdp,
-                isPerDatagram(),
-                !isOn("proxy_next_upstream", true)
-                        ? 1
-                        : value("proxy_next_upstream_tries")
-                                .map(tries -> tries.number(1))
-                                .orElse(0),
-                value("health_check"));
+        boolean isPerDatagram = isPerDatagram();
+        int tries = isOn("proxy_next_upstream", true)
+                ? value("proxy_next_upstream_tries").map(line -> line.number(1)).orElse(0)
+                : 1;
+        NginxUpstreams.Use use = new NginxUpstreams.Use(isUdp, isPerDatagram, tries, value("health_check"));
         options();
         rules = connection ->
                 isAllowed(connection) ? upstreams.pool(pass, destination.apply(connection), use) : Optional.empty();
@@ -207,27 +183,23 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. It does so in two cases:
-     * <ul>
-     * <li>"proxy_requests" is 1.
-     * <li>"proxy_responses" is 0, and "proxy_requests" sets no limit.
-     * </ul>
-     * If these directives limit a session in any other way, this method adds a warning.
+     * Whether nginx selects a server for each datagram: "proxy_requests" is 1, or it sets no limit and
+     * "proxy_responses" is 0. Warns if these directives limit a session in any other way.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {
             return false;
         }
         Optional<Directive> requests = value("proxy_requests").filter(limit -> limit.number(1) > 0);
-        Optional<Directive> limit = requests.or(() -> value("proxy_responses"));
-        if (limit.filter(line -> line.number(1) == (requests.isPresent() ? 1 : 0))
-                .isPresent()) {
+        Directive limit = requests.orElse(values.get("proxy_responses"));
+        if (limit == null) {
+            return false;
+        }
+        if (limit.number(1) == (requests.isPresent() ? 1 : 0)) {
             return true;
         }
-        limit.ifPresent(
-                line -> remarks.differs(
-                        line,
-                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed; write :per-datagram true if each may go to another server"));
+        limit.differs(
+                "datagrams from one address and port keep their server until :udp-timeout-sec has passed; write :per-datagram true if each may go to another server");
         return false;
     }
 
@@ -238,7 +210,7 @@ final class NginxServer {
     /** This server's listeners, keyed by address, port and protocol. */
     Map<Object, ImportedListener> sockets() {
         Map<Object, ImportedListener> sockets = new LinkedHashMap<>();
-        listeners.forEach(one -> sockets.put(List.of(one.address(), one.ports(), one.protocol()), one));
+        listeners.forEach(one -> sockets.put(one.socket(), one));
         return sockets;
     }
 
@@ -260,44 +232,35 @@ final class NginxServer {
             }
         });
         if (own.size() == listeners.size() && own.values().stream().allMatch(all -> all.size() == 1)) {
-            server.all("server_name").forEach(remarks::meaningless);
+            server.all("server_name").forEach(Directive::ignore);
         }
         Directive pass = value("proxy_pass").orElseThrow();
         String name = upstreams.has(pass.word(1)) || listeners.isEmpty()
                 ? pass.word(1)
                 : "port-" + listeners.getFirst().ports();
-        draft.add(
-                server,
-                name,
-                List.copyOf(own.keySet()),
-                listener -> routing(listener, Objects.requireNonNull(own.get(listener)), pass),
-                options,
-                Map.of());
+        Function<ImportedListener, Routing> routings = one -> routing(one, Objects.requireNonNull(own.get(one)), pass);
+        draft.add(server, name, List.copyOf(own.keySet()), routings, options, Map.of());
     }
 
     private Routing routing(ImportedListener listener, List<NginxServer> all, Directive pass) {
-        Consumer<String> loss = text -> remarks.breaks(pass, text);
         if (all.size() == 1) {
-            return Routing.of(listener, variables.matchKeys, rules, loss);
+            return Routing.of(listener, variables.matchKeys, rules, pass);
         }
         MatchKeys keys = new MatchKeys();
         List<Map.Entry<NamePattern, NginxServer>> byName = new ArrayList<>();
         for (NginxServer other : all) {
             keys.addAll(other.variables.matchKeys);
-            if (other != this && other.server.all("server_name").findAny().isEmpty()) {
-                remarks.breaks(
-                        other.server,
+            if (other != this && !other.server.has("server_name")) {
+                other.server.breaks(
                         "this server is unreachable, because another server has its port; give it a server_name, or remove it");
             } else if (other != this && !isOn("ssl_preread", false)) {
-                remarks.breaks(
-                        other.server,
+                other.server.breaks(
                         "this server is unreachable, because the default server of its port lacks 'ssl_preread on'; add that");
             } else {
                 other.names().forEach(pattern -> byName.add(Map.entry(pattern, other)));
             }
             if (!other.options.equals(options)) {
-                remarks.breaks(
-                        other.server,
+                other.server.breaks(
                         "it becomes a route, which has the timeouts, source and PROXY protocol of its port's default server; make them the same");
             }
         }
@@ -308,15 +271,9 @@ final class NginxServer {
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
         // Use the default server's allow and deny rules, because nginx applies them before it reads the SNI name.
-        return Routing.of(
-                listener,
-                keys,
-                connection -> servers.first(connection)
-                        .orElse(this)
-                        .rules
-                        .poolOf(connection)
-                        .filter(_ -> isAllowed(connection)),
-                loss);
+        Routing.Rules dispatch = connection ->
+                servers.first(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
+        return Routing.of(listener, keys, dispatch, pass);
     }
 
     private List<NamePattern> names() {
@@ -324,34 +281,29 @@ final class NginxServer {
         server.all("server_name")
                 .forEach(line -> line.from(1).stream()
                         .filter(text -> !text.matches("_?"))
-                        .forEach(text -> remarks.read(line, () -> names.add(variables.pattern(line, text, true)))));
+                        .forEach(text -> line.read(() -> names.add(variables.pattern(line, text, true)))));
         return names;
     }
 
     private void options() {
         value("proxy_bind")
                 .filter(bind -> !bind.word(1).equals("off"))
-                .ifPresent(bind -> remarks.read(bind, () -> {
+                .ifPresent(bind -> bind.read(() -> {
                     if (bind.word(1).startsWith("$remote_addr")) {
                         options.put("mode", ":nat");
                     } else if (bind.word(1).contains("$")) {
                         throw new Unsupported("the source address is computed; write it as :source-addresses");
                     } else {
-                        options.put(
-                                "source-addresses",
-                                Forms.strings(List.of(bind.address(bind.word(1).replaceFirst("^([0-9.]+):.*", "$1")))));
+                        IpAddress source = bind.address(bind.word(1).replaceFirst("^([0-9.]+):.*", "$1"));
+                        options.put("source-addresses", Forms.strings(List.of(source)));
                     }
                 }));
         if (isOn("proxy_protocol", false)) {
             options.put("proxy-protocol", ":v1");
         }
         value("preread_timeout")
-                .ifPresent(timeout -> options.put(
-                        "hello-timeout-ms",
-                        String.valueOf(Math.clamp(
-                                NginxReader.millis(timeout, timeout.word(1)),
-                                ProxyOption.MIN_HELLO_TIMEOUT_MS,
-                                ProxyOption.MAX_HELLO_TIMEOUT_MS))));
+                .map(timeout -> NginxReader.millis(timeout, timeout.word(1)))
+                .ifPresent(millis -> options.put("hello-timeout-ms", Draft.helloTimeout(millis)));
         Optional<Long> idle =
                 value("proxy_timeout").map(timeout -> NginxReader.millis(timeout, String.join(" ", timeout.from(1))));
         if (listensOn(Protocol.TCP)) {

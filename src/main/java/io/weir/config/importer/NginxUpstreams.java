@@ -15,24 +15,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Converts nginx's {@code upstream} blocks to pools. If {@code proxy_pass} gives a server's address instead of an
- * upstream, that server also becomes a pool.
- */
+/** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
 final class NginxUpstreams {
 
     /** How a server block uses an upstream. {@code tries} limits the connection attempts; 0 means no limit. */
     record Use(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;
-    private final Remarks remarks;
     private final Map<String, Directive> declared = new LinkedHashMap<>();
     private final Set<Directive> used = new HashSet<>();
     private final Map<List<Object>, Pool> pools = new HashMap<>();
 
     NginxUpstreams(Draft draft) {
         this.draft = draft;
-        this.remarks = draft.remarks;
     }
 
     void declare(Directive upstream) {
@@ -59,7 +54,7 @@ final class NginxUpstreams {
             Pool pool = new Pool(Objects.requireNonNullElse(upstream, pass));
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
-                remarks.read(pass, () -> pool.servers.add(server(pass, destination)));
+                pass.read(() -> pool.servers.add(server(pass, destination)));
                 // If proxy_pass contains a variable, nginx resolves the name for each connection, not at startup. So
                 // mark the server as optional, which lets Weir start even if the name does not resolve.
                 pool.servers.forEach(server ->
@@ -69,7 +64,7 @@ final class NginxUpstreams {
                 read(upstream, pool, use);
             }
             // Skip :per-datagram if the upstream uses "hash", which keeps each client socket on one server.
-            if (use.isPerDatagram() && pool.origin.all("hash").findAny().isEmpty()) {
+            if (use.isPerDatagram() && !pool.origin.has("hash")) {
                 pool.options.put("per-datagram", "true");
             }
             return pool;
@@ -98,32 +93,31 @@ final class NginxUpstreams {
     }
 
     private void read(Directive upstream, Pool pool, Use use) {
-        if (upstream.all("server").findAny().isEmpty()
-                && upstream.block.stream().noneMatch(inner -> Patterns.matches(inner.keyword(), "state|.*_by_lua.*"))) {
-            remarks.refused(upstream.refusal("this upstream has no server"));
+        if (upstream.block.stream().noneMatch(inner -> inner.is("server|state|.*_by_lua.*"))) {
+            draft.remarks.refused(upstream.refusal("this upstream has no server"));
         }
         pool.options.put("algorithm", ":round-robin");
         Set<String> breakers = new LinkedHashSet<>();
-        remarks.each(upstream.block, directive -> {
+        Directive.readEach(upstream.block, directive -> {
             switch (directive.keyword()) {
                 case "server" -> pool.servers.add(member(directive, breakers));
                 case "least_conn" -> pool.options.put("algorithm", ":least-connections");
                 case "least_time" -> {
                     pool.options.put("algorithm", ":least-connections");
-                    remarks.differs(directive, "Weir counts connections, and does not measure the servers' times");
+                    directive.differs("Weir counts connections, and does not measure the servers' times");
                 }
                 case "random" ->
                     pool.options.put("algorithm", directive.words.size() > 1 ? ":least-connections" : ":maglev");
                 case "hash" -> hash(directive, pool);
-                case "zone", "resolver_timeout" -> remarks.meaningless(directive);
+                case "zone", "resolver_timeout" -> directive.ignore();
                 case "check" -> {}
-                default -> remarks.unknown(directive);
+                default -> directive.reportUnknown();
             }
         });
         upstream.all("check")
                 .findFirst()
                 .or(use::healthCheck)
-                .ifPresent(check -> remarks.read(check, () -> check(check, pool, use)));
+                .ifPresent(check -> check.read(() -> check(check, pool, use)));
         if (pool.servers.size() > 1) {
             failover(pool, use, breakers);
         } else if (pool.servers.stream().noneMatch(Server::isNamed)) {
@@ -172,28 +166,19 @@ final class NginxUpstreams {
             server.weight = 0;
         }
         long window = Math.clamp(failTimeout, SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
-        breakers.add(
-                maxFails == 0 || failTimeout == 0
-                        ? ""
-                        : "{:enabled true :error-threshold %d :min-requests 1 :error-rate-threshold 0.01\n%s:window-size-ms %d :reset-timeout-ms %d}"
-                                .formatted(
-                                        Math.min(maxFails, SettingLimits.MAX_CIRCUIT_ERRORS),
-                                        " ".repeat("   :circuit-breaker {".length()),
-                                        window,
-                                        window));
+        String breaker = "{:enabled true :error-threshold " + Math.min(maxFails, SettingLimits.MAX_CIRCUIT_ERRORS)
+                + " :min-requests 1 :error-rate-threshold 0.01\n" + " ".repeat("   :circuit-breaker {".length())
+                + ":window-size-ms " + window + " :reset-timeout-ms " + window + "}";
+        breakers.add(maxFails == 0 || failTimeout == 0 ? "" : breaker);
         return server;
     }
 
-    /**
-     * Converts nginx's passive health checks. nginx marks a server as down after failed connections, and retries each
-     * failed connection on the next server.
-     */
+    /** Converts passive checks: nginx retries a failed connection on the next server, and marks servers as down. */
     private void failover(Pool pool, Use use, Set<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
         if (use.isUdp()) {
-            remarks.differs(
-                    pool.origin,
+            pool.origin.differs(
                     Effect.SERVER_DOWN,
                     "datagrams leave a dead server only when a check fails; give the proxy a :health-check of :type :dns, :udp or :ping");
         } else {
@@ -205,47 +190,37 @@ final class NginxUpstreams {
                     .filter(breaker -> !breaker.isEmpty())
                     .ifPresent(breaker -> pool.options.put("circuit-breaker", breaker));
             if (breakers.size() > 1) {
-                remarks.differs(pool.origin, "all servers have the max_fails and fail_timeout of the first");
+                pool.origin.differs("all servers have the max_fails and fail_timeout of the first");
             }
         }
         if (hasBackups) {
             pool.options.put("use-backups", ":all");
         }
         if (hasBackups && pool.servers.getFirst().check.isEmpty()) {
-            remarks.differs(
-                    pool.origin,
+            pool.origin.differs(
                     "a backup serves only after the other servers have failed their checks, so Weir checks them every second");
             setCheck(pool, Map.of("type", use.isUdp() ? ":udp" : ":tcp"), draft.timing(pool.origin, 1000, 1000, 1, 1));
         }
     }
 
-    /**
-     * Converts an active health check: the health_check directive of nginx Plus, or the check directive of Tengine.
-     * Tengine's times are in milliseconds.
-     */
+    /** Converts the health_check directive of nginx Plus, or Tengine's check, whose times are in milliseconds. */
     private void check(Directive check, Pool pool, Use use) {
-        boolean isPlus = check.keyword().equals("health_check");
+        boolean isPlus = check.is("health_check");
         Map<String, String> given = new HashMap<>();
         check.from(1).forEach(word -> given.put(Patterns.without(word, "=.*"), word.substring(word.indexOf('=') + 1)));
         String type = given.getOrDefault("type", use.isUdp() ? "udp" : "tcp");
         if (given.containsKey("match") || !Patterns.matches(type, "tcp|udp")) {
-            remarks.breaks(
-                    check, "only the connection is checked; write what is sent and expected into the :health-check");
+            check.breaks("only the connection is checked; write what is sent and expected into the :health-check");
         }
         Map<String, String> keys = new LinkedHashMap<>(Map.of("type", type.equals("udp") ? ":udp" : ":tcp"));
         Optional.ofNullable(given.get("port")).ifPresent(port -> keys.put("port", String.valueOf(check.port(port))));
         long interval = isPlus
                 ? NginxReader.millis(check, given.getOrDefault("interval", "5"))
                 : check.number(given.getOrDefault("interval", "30000"));
-        setCheck(
-                pool,
-                keys,
-                draft.timing(
-                        check,
-                        interval,
-                        isPlus ? Math.min(interval, 5000) : check.number(given.getOrDefault("timeout", "1000")),
-                        check.number(isPlus ? given.getOrDefault("passes", "1") : given.getOrDefault("rise", "2")),
-                        check.number(isPlus ? given.getOrDefault("fails", "1") : given.getOrDefault("fall", "5"))));
+        long timeout = isPlus ? Math.min(interval, 5000) : check.number(given.getOrDefault("timeout", "1000"));
+        int rise = check.number(isPlus ? given.getOrDefault("passes", "1") : given.getOrDefault("rise", "2"));
+        int fall = check.number(isPlus ? given.getOrDefault("fails", "1") : given.getOrDefault("fall", "5"));
+        setCheck(pool, keys, draft.timing(check, interval, timeout, rise, fall));
     }
 
     private static void setCheck(Pool pool, Map<String, String> keys, Map<String, String> timing) {

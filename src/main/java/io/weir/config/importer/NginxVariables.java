@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
-import io.weir.config.importer.Import.Effect;
 import io.weir.model.Cidr;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,17 +15,15 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Models the nginx variables that select an upstream. Each becomes a function from a connection to its value. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");
-    private static final String SERVER_NAME = "ssl_preread_server_name";
+    private static final String SERVER_NAME = "$ssl_preread_server_name";
 
     final MatchKeys matchKeys = new MatchKeys();
 
-    private final Remarks remarks;
     private final Map<String, Directive> definitions;
     private final Map<String, Directive> assigned = new HashMap<>();
     private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
@@ -34,8 +31,7 @@ final class NginxVariables {
     private boolean readsHello;
 
     /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */
-    NginxVariables(Remarks remarks, Map<String, Directive> definitions) {
-        this.remarks = remarks;
+    NginxVariables(Map<String, Directive> definitions) {
         this.definitions = definitions;
     }
 
@@ -43,10 +39,7 @@ final class NginxVariables {
         assigned.put(set.word(1).replace("$", ""), set);
     }
 
-    /**
-     * Compiles a string that contains nginx variables. The TLS server name is available only if {@code withHello} is
-     * true, that is, if ssl_preread is on.
-     */
+    /** Compiles a string with variables. The TLS server name is known only {@code withHello} (ssl_preread on). */
     Function<Connection, String> template(Directive origin, String text, boolean withHello) {
         readsHello = withHello;
         return template(origin, text);
@@ -63,13 +56,11 @@ final class NginxVariables {
             at = variable.end();
         }
         String rest = text.substring(at);
-        return parts.isEmpty()
-                ? _ -> rest
-                : connection -> {
-                    StringBuilder value = new StringBuilder();
-                    parts.forEach(part -> value.append(part.apply(connection)));
-                    return value.append(rest).toString();
-                };
+        return connection -> {
+            StringBuilder value = new StringBuilder();
+            parts.forEach(part -> value.append(part.apply(connection)));
+            return value.append(rest).toString();
+        };
     }
 
     private Function<Connection, String> variable(Directive origin, String name) {
@@ -91,16 +82,15 @@ final class NginxVariables {
                 throw origin.refusal("$" + name + " is defined by itself, or by too long a chain of variables");
             }
             try {
-                parsed.put(
-                        name,
-                        switch (definition.keyword()) {
-                            case "set" -> template(definition, definition.word(2));
-                            case "geo" -> geo(definition);
-                            case "map" -> map(definition);
-                            default ->
-                                throw new Unsupported("$" + name
-                                        + " splits the clients; write its servers into one upstream with weights");
-                        });
+                Function<Connection, String> value = switch (definition.keyword()) {
+                    case "set" -> template(definition, definition.word(2));
+                    case "geo" -> geo(definition);
+                    case "map" -> map(definition);
+                    default ->
+                        throw new Unsupported(
+                                "$" + name + " splits the clients; write its servers into one upstream with weights");
+                };
+                parsed.put(name, value);
             } finally {
                 inProgress.remove(name);
             }
@@ -114,11 +104,10 @@ final class NginxVariables {
                     "geo uses " + geo.word(1) + ", and Weir knows only the client's address; list the routes");
         }
         Map<Cidr, String> values = new HashMap<>();
-        remarks.each(geo.block, entry -> {
-            if (entry.keyword().equals("default")) {
-                Stream.of(ImportedListener.ANY_V4, ImportedListener.ANY_V6)
-                        .forEach(all -> values.putIfAbsent(new Cidr(all, 0), entry.word(1)));
-            } else if (Patterns.matches(entry.keyword(), "ranges|delete|.*-.*")) {
+        Directive.readEach(geo.block, entry -> {
+            if (entry.is("default")) {
+                ImportedListener.ALL_CLIENTS.forEach(all -> values.putIfAbsent(all, entry.word(1)));
+            } else if (entry.is("ranges|delete|.*-.*")) {
                 throw new Unsupported("Weir matches clients by prefix, not by range; write the ranges as prefixes");
             } else {
                 Cidr prefix = MatchKeys.prefix(entry, entry.keyword());
@@ -131,22 +120,23 @@ final class NginxVariables {
 
     private Function<Connection, String> map(Directive map) {
         map.word(2);
-        boolean isByName = map.word(1).equals("$" + SERVER_NAME);
+        boolean isByName = map.word(1).equals(SERVER_NAME);
         boolean isByClient = map.word(1).equals("$remote_addr");
-        Function<Connection, String> key = isByName
-                ? connection -> readsHello ? connection.name() : ""
-                : isByClient ? connection -> connection.clients().toString() : template(map, map.word(1));
-        boolean hasWildcards = map.all("hostnames").findAny().isPresent();
+        Function<Connection, String> key = switch (map.word(1)) {
+            case SERVER_NAME -> connection -> readsHello ? connection.name() : "";
+            case "$remote_addr" -> connection -> connection.clients().toString();
+            default -> template(map, map.word(1));
+        };
+        boolean hasWildcards = map.has("hostnames");
         Map<String, Function<Connection, String>> exact = new HashMap<>();
         // nginx's precedence: wildcards from longest to shortest, then regular expressions in file order.
         RuleList<Function<Connection, String>> patterns = new RuleList<>();
         List<Directive> entries = map.block.stream()
-                .filter(entry -> !Patterns.matches(entry.keyword(), "hostnames|volatile"))
-                .sorted(Comparator.comparingInt(entry -> Patterns.matches(entry.keyword(), "\\*?\\..*")
-                        ? -entry.keyword().length()
-                        : 0))
+                .filter(entry -> !entry.is("hostnames|volatile"))
+                .sorted(Comparator.comparingInt(
+                        entry -> entry.is("\\*?\\..*") ? -entry.keyword().length() : 0))
                 .toList();
-        remarks.each(entries, entry -> {
+        Directive.readEach(entries, entry -> {
             String text = entry.keyword();
             Function<Connection, String> value = template(entry, entry.word(1));
             if (text.equals("default") || text.isEmpty() || (!isByName && !isByClient && !text.startsWith("~"))) {
@@ -178,15 +168,14 @@ final class NginxVariables {
     }
 
     NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
-        NamePattern pattern = text.startsWith("~")
-                ? NamePattern.regex(
-                        text.replaceFirst("^~\\*?", ""), why -> remarks.differs(entry, Effect.LONGER_NAMES, why))
-                : hasWildcards && Patterns.matches(text, "\\*?\\..*")
-                        ? NamePattern.suffix(text.substring(1))
-                        : NamePattern.exact(text);
-        if (pattern.below()) {
-            remarks.differs(entry, Effect.LONGER_NAMES, NamePattern.ONE_LABEL);
+        NamePattern pattern;
+        if (text.startsWith("~")) {
+            pattern = NamePattern.regex(text.replaceFirst("^~\\*?", ""), entry);
+        } else {
+            boolean isSuffix = hasWildcards && Patterns.matches(text, "\\*?\\..*");
+            pattern = isSuffix ? NamePattern.suffix(text.substring(1)) : NamePattern.exact(text);
         }
+        pattern.warnIfWildcard(entry);
         return pattern;
     }
 }

@@ -6,11 +6,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/**
- * An HAProxy backend, an nginx upstream, or the real servers of a keepalived virtual server. Pools are compared by
- * identity.
- */
+/** An HAProxy backend, an nginx upstream, or keepalived's real servers for one service. Compared by identity. */
 final class Pool {
 
     final Directive origin;
@@ -30,5 +28,9 @@ final class Pool {
     /** Makes all servers but the first into backups. A backup is used only if all servers before it have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
+    }
+
+    static Stream<Server> servers(List<Pool> pools) {
+        return pools.stream().flatMap(pool -> pool.servers.stream());
     }
 }

@@ -2,6 +2,7 @@
 package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
+import io.weir.config.schema.Keyword;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
@@ -12,11 +13,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,20 +45,25 @@ final class ProxyText {
     private final Draft.Service service;
     private final Routing routing;
     private final List<Pool> pools;
-    private final Remarks remarks;
+    private final ImportedListener first;
+    private final List<IpAddress> addresses;
     private final List<PortRange> ports;
+    private final List<Protocol> protocols;
     private final TargetsText targets;
 
-    ProxyText(Draft.Service service, Remarks remarks) {
+    ProxyText(Draft.Service service) {
         this.service = service;
         this.routing = service.routing();
         this.pools = routing.pools();
-        this.remarks = remarks;
-        this.ports = service.listeners().stream()
-                .map(ImportedListener::ports)
-                .distinct()
-                .toList();
-        this.targets = new TargetsText(pools, ports, remarks);
+        this.first = service.listeners().getFirst();
+        this.addresses = distinct(service, ImportedListener::address);
+        this.ports = distinct(service, ImportedListener::ports);
+        this.protocols = distinct(service, ImportedListener::protocol);
+        this.targets = new TargetsText(pools, ports);
+    }
+
+    private static <T> List<T> distinct(Draft.Service service, Function<ImportedListener, T> part) {
+        return service.listeners().stream().map(part).distinct().toList();
     }
 
     String text() {
@@ -86,9 +92,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // keepalived, HAProxy and nginx refuse a client if no server is available. Make Weir do the same.
-        // A client can be left without a server if all servers fail their health checks, if there is no default pool,
-        // or if a route has no pool.
+        // Like the imported programs, refuse a client whose servers have all failed, or whose route has no pool.
         if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -102,9 +106,7 @@ final class ProxyText {
         routes("source-routes", "source", routing.bySource(), keys);
         keys.put(
                 "default-target", targets.of(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
-        return keys.entrySet().stream()
-                .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
-                .collect(Collectors.joining(INDENT, "{", "}"));
+        return Forms.map(keys, INDENT, (key, value) -> ":" + key + (value.startsWith("\n") ? "" : " ") + value);
     }
 
     /**
@@ -112,13 +114,12 @@ final class ProxyText {
      * balancer's own host. Weir needs :local-clients for this, unless the listener is on the loopback interface.
      */
     private boolean servesLocalClients(String mode) {
-        ImportedListener first = service.listeners().getFirst();
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
             return false;
         }
-        if (first.address().isUnspecified() && !first.device().isEmpty()) {
-            remarks.differs(
-                    first.origin(),
+        if (first.isWildcard() && !first.device().isEmpty()) {
+            Directive origin = first.origin();
+            origin.differs(
                     Effect.LOCAL_CLIENTS,
                     "programs on this host are not served; :local-clients true serves them, but also at 127.0.0.1");
             return false;
@@ -126,14 +127,10 @@ final class ProxyText {
         return true;
     }
 
-    /**
-     * Whether some pool has no server in an address family that clients may use. An example is an IPv6 listener whose
-     * pool has only IPv4 servers. A server that is given by host name counts as IPv4.
-     */
+    /** Whether some pool has no server in an address family that clients may use. A host name counts as IPv4. */
     private boolean needsOtherFamily() {
         return Stream.concat(
-                        service.listeners().stream().map(ImportedListener::address),
-                        routing.bySource().keySet().stream().map(Cidr::address))
+                        addresses.stream(), routing.bySource().keySet().stream().map(Cidr::address))
                 .map(IpAddress::family)
                 .distinct()
                 .anyMatch(family -> pools.stream()
@@ -143,35 +140,26 @@ final class ProxyText {
     }
 
     private void remarkServersOnThisHost() {
-        Set<IpAddress> own =
-                service.listeners().stream().map(ImportedListener::address).collect(Collectors.toSet());
-        pools.stream()
-                .flatMap(pool -> pool.servers.stream())
+        Set<IpAddress> own = Set.copyOf(addresses);
+        Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // The remark below says that a server sees the client's address. That is impossible if the server's
-                // address family differs from that of every listener, so skip such a server.
+                // A server cannot see the client's address if its address family differs from that of every listener.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
                 .forEach(
-                        server -> remarks.differs(
-                                server.origin,
+                        server -> server.origin.differs(
                                 Effect.CLIENT_ADDRESS,
                                 "a server on this host sees the client's address, and no longer one of this host; change its access rules and trusted proxies if they rely on that"));
     }
 
     private String listen() {
         Map<String, String> keys = new LinkedHashMap<>();
-        ImportedListener first = service.listeners().getFirst();
-        List<IpAddress> addresses = service.listeners().stream()
-                .map(ImportedListener::address)
-                .distinct()
-                .toList();
         String device = first.address().isLoopback() ? "lo" : first.device();
         if (!device.isEmpty()) {
             keys.put("interfaces", Forms.strings(List.of(device)));
         }
-        if (first.address().isUnspecified()) {
+        if (first.isWildcard()) {
             keys.put("address", ":local");
         } else if (addresses.size() == 1) {
             keys.put("address", Forms.string(first.address().toString()));
@@ -181,46 +169,33 @@ final class ProxyText {
         keys.put(
                 ports.size() == 1 ? "port" : "ports",
                 ports.size() == 1 ? Forms.range(first.ports().toString()) : Forms.ranges(ports));
-        keys.put(
-                "protocols",
-                service.listeners().stream()
-                        .map(ImportedListener::protocol)
-                        .distinct()
-                        .sorted()
-                        .map(protocol -> ":" + protocol.name().toLowerCase(Locale.ROOT))
-                        .collect(Collectors.joining(" ", "[", "]")));
+        Stream<String> names = protocols.stream().sorted().map(Keyword::nameOf);
+        keys.put("protocols", names.collect(Collectors.joining(" :", "[:", "]")));
         return Forms.map(keys);
     }
 
     /**
-     * Returns the prefixes for :deny.
-     *
-     * <p>The result may cover a whole address family. For example, the original listener on 0.0.0.0 accepts only IPv4
-     * clients, but Weir's wildcard listener also accepts IPv6 clients. If a server could serve those clients, IPv6 is
-     * denied to keep the original behavior.
+     * Returns the prefixes for :deny. The original listener on 0.0.0.0 accepts only IPv4 clients, but Weir's wildcard
+     * listener accepts both families. So the other family is denied if a server could serve it.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
-        ImportedListener first = service.listeners().getFirst();
         boolean isV4 = first.address().equals(ImportedListener.ANY_V4);
         Cidr others = new Cidr(isV4 ? ImportedListener.ANY_V6 : ImportedListener.ANY_V4, 0);
         IpAddress.Family family = others.address().family();
-        if (!first.address().isUnspecified()
-                || !service.listeners().stream().allMatch(one -> one.address().equals(first.address()))
+        if (!first.isWildcard()
+                || addresses.size() > 1
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the address family that the original listener did not serve. For example, for an IPv4 listener:
-        // - Without an :allow list, deny all IPv6 clients.
-        // - With an :allow list, deny only the IPv6 prefixes in that list. Other IPv6 clients are already refused.
+        // With an :allow list, deny only its prefixes of the other family. Unlisted clients are already refused.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
                         .toList();
         if (!unwanted.isEmpty() && !denied.isEmpty() && service.files().containsValue(Set.copyOf(denied))) {
-            remarks.breaks(
-                    first.origin(),
-                    "Weir also serves this port on the host's " + (isV4 ? "IPv6" : "IPv4")
+            first.origin()
+                    .breaks("Weir also serves this port on the host's " + (isV4 ? "IPv6" : "IPv4")
                             + " addresses; name the :address, or add " + unwanted.getFirst() + " to :deny");
             return denied;
         }
@@ -245,8 +220,7 @@ final class ProxyText {
                     .forEach(key -> conflict(pool, key, leading));
         }
         if (!routing.byName().isEmpty() && isStored(leading)) {
-            remarks.differs(
-                    leading.origin,
+            leading.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
         // Session persistence has two forms: a table that stores each client's server, or a hash.
@@ -254,16 +228,16 @@ final class ProxyText {
         // - Otherwise use the hash (":session-persistence true") if the default pool has any form of persistence.
         //   Ignore the other pools, because Weir applies this setting only to clients that match no route.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
-            options.compute(
-                    "session-persistence",
-                    (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
+            boolean usesHash =
+                    routing.defaultPool().filter(this::hasPersistence).isPresent();
+            options.compute("session-persistence", (_, _) -> usesHash ? "true" : null);
         }
         // Session persistence overrides per-datagram balancing, as it does in the imported configuration.
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }
         OF_PROTOCOL.forEach((protocol, keys) -> {
-            if (service.listeners().stream().noneMatch(listener -> listener.protocol() == protocol)) {
+            if (!protocols.contains(protocol)) {
                 options.keySet().removeAll(keys);
             }
         });
@@ -274,9 +248,9 @@ final class ProxyText {
         String text = "one proxy has one :" + key + ", and uses the value from line " + leading.origin.line.number();
         boolean isPersistence = key.equals("session-persistence");
         if (MUST_AGREE.contains(key)) {
-            remarks.breaks(pool.origin, text + "; use the same value, or give these servers a listener of their own");
+            pool.origin.breaks(text + "; use the same value, or give these servers a listener of their own");
         } else if (pool.servers.size() > 1 && (!isPersistence || isStored(pool) || isStored(leading))) {
-            remarks.differs(pool.origin, text);
+            pool.origin.differs(text);
         }
     }
 
@@ -284,14 +258,11 @@ final class ProxyText {
         return pool.options.getOrDefault("session-persistence", "").startsWith("{");
     }
 
-    private boolean isComputed(Pool pool) {
+    private boolean hasPersistence(Pool pool) {
         return pool.options.containsKey("session-persistence");
     }
 
-    /**
-     * Writes an :allow or :deny list. If an input file has exactly these prefixes, writes a reference to that file
-     * instead, so that later edits of the file take effect.
-     */
+    /** Writes an :allow or :deny list. Names an input file with exactly these prefixes, so that later edits apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;
@@ -317,7 +288,7 @@ final class ProxyText {
     private void routes(String key, String matchKey, Map<?, Optional<Pool>> routes, Map<String, String> keys) {
         List<String> texts = new ArrayList<>();
         routes.forEach((match, pool) -> texts.add("{:" + matchKey + " " + Forms.string(text(match))
-                + (pool.filter(this::isComputed).isPresent() ? " :session-persistence true" : "")
+                + (pool.filter(this::hasPersistence).isPresent() ? " :session-persistence true" : "")
                 + INDENT + "  :targets " + targets.of(pool, INDENT + " ".repeat("  :targets [".length())) + "}"));
         if (!texts.isEmpty()) {
             keys.put(key, INDENT + "[" + String.join(INDENT + " ", texts) + "]");

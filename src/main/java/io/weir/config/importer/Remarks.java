@@ -8,21 +8,15 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /** Collects remarks: the warnings and errors about directives that cannot be imported exactly. */
 final class Remarks {
 
     enum Severity {
         DIFFERS,
-        BREAKS;
-
-        String word() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        BREAKS
     }
 
     record Remark(Directive about, Severity severity, String text) {
@@ -51,17 +45,16 @@ final class Remarks {
 
     private final Set<Remark> remarks = new LinkedHashSet<>();
     private final Set<String> refusals = new LinkedHashSet<>();
-    private final Set<Directive> meaningless = new LinkedHashSet<>();
-    private final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
+    final Set<Directive> ignored = new LinkedHashSet<>();
+    final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
 
-    void differs(Directive about, String text) {
-        remarks.add(new Remark(about, Severity.DIFFERS, text));
+    void add(Directive about, Severity severity, String text) {
+        remarks.add(new Remark(about, severity, text));
     }
 
-    /** Warns that a directive behaves differently in Weir, and records the kind of difference. */
-    void differs(Directive about, Effect effect, String text) {
-        differs(about, text);
-        affects(about, effect);
+    /** Creates a directive that stands for something else to report, such as a brace or the whole file. */
+    Directive about(Line line, String subject) {
+        return new Directive(this, line, List.of(subject));
     }
 
     /** Records how a directive behaves differently in Weir, without warning the user. */
@@ -69,42 +62,8 @@ final class Remarks {
         effects.add(Map.entry(about, effect));
     }
 
-    Set<Map.Entry<Directive, Effect>> effects() {
-        return effects;
-    }
-
-    void breaks(Directive about, String text) {
-        affects(about, Effect.ANYTHING);
-        remarks.add(new Remark(about, Severity.BREAKS, text));
-    }
-
-    void unknown(Directive about) {
-        breaks(
-                about,
-                "this is unknown to the importer, and may affect routing or security; look up what it does, and remove it if that is not needed");
-    }
-
-    void meaningless(Directive directive) {
-        meaningless.add(directive);
-    }
-
     void refused(InvalidInput refusal) {
         refusals.add(refusal.line + ": " + refusal.getMessage());
-    }
-
-    /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */
-    void each(List<Directive> directives, Consumer<Directive> reader) {
-        directives.forEach(directive -> read(directive, () -> reader.accept(directive)));
-    }
-
-    void read(Directive directive, Runnable reader) {
-        try {
-            reader.run();
-        } catch (InvalidInput refusal) {
-            refused(refusal);
-        } catch (Unsupported unsupported) {
-            breaks(directive, String.valueOf(unsupported.getMessage()));
-        }
     }
 
     List<Remark> all() {
@@ -133,10 +92,6 @@ final class Remarks {
 
     List<String> refusals() {
         return List.copyOf(refusals);
-    }
-
-    Set<Directive> meaningless() {
-        return meaningless;
     }
 
     boolean anyBreaks() {

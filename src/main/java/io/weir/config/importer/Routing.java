@@ -2,6 +2,7 @@
 package io.weir.config.importer;
 
 import io.weir.model.Cidr;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -9,8 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -30,7 +29,7 @@ record Routing(
         List<Cidr> deny,
         boolean needsHello) {
 
-    private static final long MAX_KINDS = 1_000_000;
+    private static final long MAX_SAMPLES = 1_000_000;
 
     /** The imported rules of a service, which select the server pool for a connection. */
     interface Rules {
@@ -41,12 +40,12 @@ record Routing(
         return new Routing(Optional.of(pool), Map.of(), Map.of(), List.of(), List.of(), false);
     }
 
-    /** Evaluates the rules for a listener. Each behavior that Weir cannot reproduce is reported to {@code loss}. */
-    static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
-        if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_KINDS) {
+    /** Evaluates the rules for a listener. Each behavior that Weir cannot reproduce is reported at {@code origin}. */
+    static Routing of(ImportedListener listener, MatchKeys matchKeys, Rules rules, Directive origin) {
+        if ((long) matchKeys.prefixes.size() * matchKeys.names.size() > MAX_SAMPLES) {
             throw new Unsupported("it has too many prefixes and server names together; split the service");
         }
-        return new Trial(listener, matchKeys, rules, loss).routing();
+        return new Evaluation(listener, matchKeys, rules, origin).routing();
     }
 
     /** Returns the distinct server pools of all routes, starting with the default pool. */
@@ -58,38 +57,46 @@ record Routing(
                 .toList();
     }
 
-    private static final class Trial {
+    private static final class Evaluation {
 
         private final ImportedListener listener;
         private final Rules rules;
-        private final Consumer<String> loss;
+        private final Directive origin;
         private final List<String> names;
         /** The client prefixes, ordered so that a wider prefix precedes the prefixes inside it. */
         private final Set<Cidr> clients = new LinkedHashSet<>();
 
         private final Set<Cidr> served = new LinkedHashSet<>();
 
-        Trial(ImportedListener listener, MatchKeys matchKeys, Rules rules, Consumer<String> loss) {
+        Evaluation(ImportedListener listener, MatchKeys matchKeys, Rules rules, Directive origin) {
             this.listener = listener;
             this.rules = rules;
-            this.loss = loss;
+            this.origin = origin;
             this.names = List.copyOf(matchKeys.names);
             // Start with 0.0.0.0/0 and ::/0, because Weir's wildcard listeners accept both IPv4 and IPv6.
             Stream.concat(
-                            Stream.of(new Cidr(ImportedListener.ANY_V4, 0), new Cidr(ImportedListener.ANY_V6, 0)),
+                            ImportedListener.ALL_CLIENTS.stream(),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
-                    .filter(prefix -> listener.address().isUnspecified()
+                    .filter(prefix -> listener.isWildcard()
                             || prefix.address().family() == listener.address().family())
                     .forEach(clients::add);
             clients.stream()
                     .filter(prefix -> Stream.concat(
                                     Stream.of(Connection.OTHER_NAME, Connection.NO_HELLO), names.stream())
-                            .anyMatch(name -> pool(prefix, name).isPresent()))
+                            .anyMatch(name -> serves(prefix, name)))
                     .forEach(served::add);
         }
 
         private Optional<Pool> pool(Cidr prefix, String name) {
             return rules.poolOf(new Connection(listener, prefix, name)).filter(pool -> !pool.servers.isEmpty());
+        }
+
+        private boolean serves(Cidr prefix, String name) {
+            return pool(prefix, name).isPresent();
+        }
+
+        private boolean isRoutedAlike(String name, String other) {
+            return served.stream().allMatch(prefix -> pool(prefix, name).equals(pool(prefix, other)));
         }
 
         private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> among) {
@@ -110,21 +117,18 @@ record Routing(
             Map<String, Optional<Pool>> byName = byName();
             // Prefer a :deny list, because an :allow list blocks every unlisted client. An :allow list is needed only
             // if an allowed prefix lies inside a denied prefix.
-            boolean hasAllow = served.stream()
-                    .anyMatch(prefix -> parent(prefix, clients)
-                            .filter(outer -> !served.contains(outer))
-                            .isPresent());
-            Map<Boolean, List<Cidr>> lists = clients.stream()
-                    .filter(prefix -> served.contains(prefix)
-                            != parent(prefix, clients).map(served::contains).orElse(!hasAllow))
-                    .collect(Collectors.partitioningBy(served::contains));
-            return new Routing(
-                    defaultPool,
-                    bySource,
-                    byName,
-                    lists.getOrDefault(true, List.of()),
-                    lists.getOrDefault(false, List.of()),
-                    needsHello(!byName.isEmpty()));
+            boolean hasAllow = !served.stream()
+                    .flatMap(prefix -> parent(prefix, clients).stream())
+                    .allMatch(served::contains);
+            List<Cidr> allow = new ArrayList<>();
+            List<Cidr> deny = new ArrayList<>();
+            for (Cidr prefix : clients) {
+                boolean isServed = served.contains(prefix);
+                if (isServed != parent(prefix, clients).map(served::contains).orElse(!hasAllow)) {
+                    (isServed ? allow : deny).add(prefix);
+                }
+            }
+            return new Routing(defaultPool, bySource, byName, allow, deny, needsHello(!byName.isEmpty()));
         }
 
         private Map<String, Optional<Pool>> byName() {
@@ -133,23 +137,20 @@ record Routing(
             for (String name : names) {
                 String wildcard = "*" + Patterns.without(name, "^[^.*]*");
                 String otherwise = known.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
-                if (served.stream().anyMatch(prefix -> !pool(prefix, name).equals(pool(prefix, otherwise)))) {
+                if (!isRoutedAlike(name, otherwise)) {
                     List<Optional<Pool>> pools = served.stream()
                             .map(prefix -> pool(prefix, name))
                             .distinct()
                             .toList();
                     if (pools.size() > 1) {
-                        loss.accept(
+                        origin.breaks(
                                 "the route for " + name
                                         + " also depends on the client, but in Weir a name has one route for all clients; give it an address of its own");
                     }
                     byName.put(name, pools.contains(Optional.<Pool>empty()) ? Optional.empty() : pools.getFirst());
-                    if (name.startsWith("*.")
-                            && served.stream()
-                                    .anyMatch(prefix -> pool(prefix, name).isEmpty()
-                                            && pool(prefix, Connection.OTHER_NAME)
-                                                    .isPresent())) {
-                        loss.accept("names with more labels than " + name
+                    Stream<Cidr> refused = served.stream().filter(prefix -> !serves(prefix, name));
+                    if (name.startsWith("*.") && refused.anyMatch(prefix -> serves(prefix, Connection.OTHER_NAME))) {
+                        origin.breaks("names with more labels than " + name
                                 + " would not be refused; route the names that are allowed, and refuse all others");
                     }
                 }
@@ -158,18 +159,13 @@ record Routing(
         }
 
         private boolean needsHello(boolean readsHello) {
-            if (served.stream()
-                    .allMatch(
-                            prefix -> pool(prefix, Connection.NO_HELLO).equals(pool(prefix, Connection.OTHER_NAME)))) {
+            if (isRoutedAlike(Connection.NO_HELLO, Connection.OTHER_NAME)) {
                 return false;
             }
-            if (readsHello
-                    && served.stream()
-                            .allMatch(
-                                    prefix -> pool(prefix, Connection.NO_HELLO).isEmpty())) {
+            if (readsHello && served.stream().noneMatch(prefix -> serves(prefix, Connection.NO_HELLO))) {
                 return true;
             }
-            loss.accept(
+            origin.breaks(
                     "connections without a server name have their own rule, but Weir routes them like unknown names; give them a port of their own");
             return false;
         }

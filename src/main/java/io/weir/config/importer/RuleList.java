@@ -50,10 +50,7 @@ final class RuleList<T> {
         return results;
     }
 
-    /**
-     * Returns the result of the first matching rule. Rules after the match are never evaluated. This matters because
-     * evaluating a condition that the importer does not support throws an exception.
-     */
+    /** Returns the first matching rule's result. Later rules are not evaluated, as an unsupported one would throw. */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);
         int[] next = new int[candidates.size()];

@@ -47,10 +47,7 @@ final class Server {
         }
     }
 
-    /**
-     * Makes this server stand for the targets in these SRV records. For such a server, Weir treats the weight as a
-     * percentage of the records' own weights. So the weight is set to 100, except that a weight of 0 stays 0.
-     */
+    /** Makes this server stand for SRV records. Its weight is then a percentage of the records' own weights. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

@@ -20,17 +20,14 @@ final class TargetsText {
 
     private final List<Pool> pools;
     private final List<PortRange> ports;
-    private final Remarks remarks;
     private final Map<String, String> commonCheck;
 
     final boolean isChecked;
 
-    TargetsText(List<Pool> pools, List<PortRange> ports, Remarks remarks) {
+    TargetsText(List<Pool> pools, List<PortRange> ports) {
         this.pools = pools;
         this.ports = ports;
-        this.remarks = remarks;
-        List<Map<String, String>> checks = pools.stream()
-                .flatMap(pool -> pool.servers.stream())
+        List<Map<String, String>> checks = Pool.servers(pools)
                 .map(server -> server.check)
                 .filter(check -> !check.isEmpty())
                 .distinct()
@@ -82,21 +79,18 @@ final class TargetsText {
         for (Server server : pool.get().servers) {
             Server first = servers.computeIfAbsent(server.endpoint(port(server)), _ -> server);
             if (first != server) {
-                remarks.differs(
-                        server.origin,
-                        "line " + first.origin.line.number()
-                                + " has this server too; they are one target with the options of the first");
+                server.origin.differs("line " + first.origin.line.number()
+                        + " has this server too; they are one target with the options of the first");
             }
             weights.merge(first, first.isBackup == server.isBackup ? server.weight : 0, Integer::sum);
         }
         boolean isWeighted =
                 weights.containsValue(0) || Set.copyOf(weights.values()).size() > 1;
         Map<String, Integer> names = new HashMap<>();
-        return Forms.vector(
-                servers.values().stream()
-                        .map(server -> target(server, isWeighted ? weights.getOrDefault(server, 0) : -1, names))
-                        .toList(),
-                lineBreak);
+        List<String> texts = servers.values().stream()
+                .map(server -> target(server, isWeighted ? weights.getOrDefault(server, 0) : -1, names))
+                .toList();
+        return Forms.vector(texts, lineBreak);
     }
 
     private int port(Server server) {
@@ -104,14 +98,15 @@ final class TargetsText {
             return ports.getFirst().first() + server.portOffset;
         }
         if (server.portOffset != 0) {
-            remarks.breaks(server.origin, "Weir cannot shift a range of ports; let the server listen on the same ones");
+            server.origin.breaks("Weir cannot shift a range of ports; let the server listen on the same ones");
         }
         return server.port;
     }
 
     private Map<String, String> address(Server server) {
         Map<String, String> keys = new LinkedHashMap<>();
-        keys.put(server.isSrv ? "srv" : server.isNamed() ? "host" : "ip", Forms.string(server.host));
+        String hostKey = server.isNamed() ? "host" : "ip";
+        keys.put(server.isSrv ? "srv" : hostKey, Forms.string(server.host));
         if (port(server) != 0 && !server.isSrv) {
             keys.put("port", String.valueOf(port(server)));
         }

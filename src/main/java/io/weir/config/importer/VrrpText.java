@@ -17,10 +17,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Rewrites keepalived's file: removes the parts that Weir replaces, and adds Weir's readiness tracking and
- * notifications.
- */
+/** Rewrites keepalived's file: removes what Weir replaces, and adds Weir's readiness tracking and notifications. */
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
@@ -49,27 +46,29 @@ final class VrrpText {
 
     private final Draft draft;
     private final KeepalivedReader reader;
+    private final List<Directive> top;
+    private final List<Directive> instances;
+    private final List<Directive> trackers;
     /** The text to insert before a line, by line index. */
     private final Map<Integer, String> insertions = new HashMap<>();
 
     private final BitSet removed = new BitSet();
 
-    VrrpText(Draft draft, KeepalivedReader reader) {
+    VrrpText(Draft draft, KeepalivedReader reader, List<Directive> top) {
         this.draft = draft;
         this.reader = reader;
+        this.top = top;
+        this.instances = Directive.select(top, "vrrp_instance");
+        this.trackers = Directive.select(top, "vrrp_script|vrrp_track_process");
     }
 
-    /**
-     * Removes the imported virtual servers from keepalived's file, and adds Weir's lines. Returns empty if the file has
-     * no VRRP instance, in which case keepalived is no longer needed.
-     */
-    Optional<VrrpFile> withoutIpvs(List<Directive> top) {
-        if (instances(top).isEmpty()) {
+    /** Removes the imported virtual servers, and adds Weir's lines. Returns empty if there is no VRRP instance. */
+    Optional<VrrpFile> withoutIpvs() {
+        if (instances.isEmpty()) {
             return Optional.empty();
         }
-        removeIpvs(top);
-        String text = withWeir(top);
-        return Optional.of(file(text, top, new ArrayList<>()));
+        removeIpvs();
+        return Optional.of(file(withWeir(), new ArrayList<>()));
     }
 
     /**
@@ -77,47 +76,39 @@ final class VrrpText {
      *
      * @param stopped the replaced program, which keepalived must stop tracking; empty if the program keeps running
      */
-    Optional<VrrpFile> withoutTracking(Optional<String> stopped, List<Directive> top) {
-        if (instances(top).isEmpty()) {
+    Optional<VrrpFile> withoutTracking(Optional<String> stopped) {
+        if (instances.isEmpty()) {
             return Optional.empty();
         }
-        List<Directive> obsolete =
-                stopped.map(program -> trackersOf(program, top)).orElse(List.of());
+        List<Directive> obsolete = stopped.map(this::trackersOf).orElse(List.of());
         obsolete.forEach(this::remove);
         Set<String> names =
                 obsolete.stream().map(script -> script.wordOr(1, "")).collect(Collectors.toSet());
         top.stream()
                 .flatMap(owner -> Stream.concat(owner.all("track_script"), owner.all("track_process")))
                 .forEach(block -> untrack(block, names));
-        String text = withWeir(top);
+        String text = withWeir();
         List<String> notes = new ArrayList<>();
         obsolete.forEach(script -> notes.add(script.line + ": " + script.excerpt() + ": replaced by weir_ready"));
-        otherTrackers(obsolete, top)
+        trackers.stream()
+                .filter(script ->
+                        !obsolete.contains(script) && !script.wordOr(1, "").startsWith("weir_"))
                 .forEach(script -> notes.add(script.line + ": " + script.excerpt()
                         + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
         draft.remarks.all().forEach(remark -> notes.add(remark.about().line + ": " + remark.message()));
-        return Optional.of(file(text, top, notes));
+        return Optional.of(file(text, notes));
     }
 
-    private VrrpFile file(String text, List<Directive> top, List<String> notes) {
-        failoverPause(instances(top)).ifPresent(notes::add);
+    private VrrpFile file(String text, List<String> notes) {
+        notes.add(failoverPause());
         return new VrrpFile(
                 text,
                 Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
-                instances(top).stream().flatMap(VrrpText::addresses).toList(),
+                instances.stream().flatMap(VrrpText::addresses).toList(),
                 notes.stream().map(Forms::printable).toList());
     }
 
-    private static List<Directive> instances(List<Directive> top) {
-        return top.stream()
-                .filter(directive -> directive.keyword().equals("vrrp_instance"))
-                .toList();
-    }
-
-    /**
-     * Removes the named entries from a track_script or track_process block. The whole block is rewritten, because an
-     * entry may be on the same line as a brace.
-     */
+    /** Removes entries from a tracking block. The block is rewritten, as an entry may share its line with a brace. */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;
@@ -132,16 +123,15 @@ final class VrrpText {
         }
     }
 
-    private String withWeir(List<Directive> top) {
-        globals(top);
-        List<Directive> instances = instances(top);
+    private String withWeir() {
+        globals();
         Map<Directive, String> tracked = new HashMap<>();
-        if (!hasScript(top, "weir_ready")) {
+        if (!hasScript("weir_ready")) {
             insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
             instances.forEach(instance -> tracked.put(instance, "        weir_ready\n"));
         }
-        if (!hasScript(top, "weir_vips") && draft.settings.containsKey("vrrp-notify-fifo")) {
-            moveNewVips(instances).ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
+        if (!hasScript("weir_vips") && draft.settings.containsKey("vrrp-notify-fifo")) {
+            moveNewVips().ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
         }
         tracked.forEach((instance, names) -> instance.all("track_script")
                 .filter(block -> !removed.get(span(block).first()))
@@ -159,7 +149,7 @@ final class VrrpText {
         return text.toString().replaceAll("\n{3,}", "\n\n").strip() + "\n";
     }
 
-    private static boolean hasScript(List<Directive> top, String name) {
+    private boolean hasScript(String name) {
         return top.stream().anyMatch(directive -> directive.words.equals(List.of("vrrp_script", name)));
     }
 
@@ -173,7 +163,7 @@ final class VrrpText {
      *
      * @return the VRRP instance that must track the script; empty if keepalived's configuration has no address
      */
-    private Optional<Directive> moveNewVips(List<Directive> instances) {
+    private Optional<Directive> moveNewVips() {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
@@ -185,7 +175,7 @@ final class VrrpText {
         first.ifPresent(instance -> {
             insertions.merge(span(instances.getFirst()).first(), VIPS_SCRIPT.formatted(command), String::concat);
             Stream.of("notify_master", "notify_backup", "notify_fault", "notify_stop")
-                    .filter(keyword -> instance.all(keyword).findAny().isEmpty())
+                    .filter(keyword -> !instance.has(keyword))
                     .forEach(keyword -> append(instance, "    " + keyword + " " + command + " root\n"));
         });
         return first;
@@ -204,43 +194,36 @@ final class VrrpText {
     }
 
     /** Removes the IPVS configuration. Keeps any virtual server that was not imported, and the blocks it needs. */
-    private void removeIpvs(List<Directive> top) {
-        Set<Directive> carried =
+    private void removeIpvs() {
+        Set<Directive> imported =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
-        carried.forEach(this::remove);
+        imported.forEach(this::remove);
         if (draft.remarks.anyBreaks()
-                && top.stream()
-                        .anyMatch(block -> block.keyword().equals("virtual_server") && !carried.contains(block))) {
+                && top.stream().anyMatch(block -> block.is("virtual_server") && !imported.contains(block))) {
             return;
         }
         top.stream().filter(KeepalivedVirtualServers::isIpvsBlock).forEach(this::remove);
         top.stream()
                 .flatMap(directive -> directive.block.stream())
-                .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
+                .filter(line -> line.is("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
                 .forEach(this::remove);
     }
 
-    private void globals(List<Directive> top) {
-        List<Directive> globals = top.stream()
-                .filter(directive -> directive.keyword().equals("global_defs"))
-                .toList();
+    private void globals() {
+        List<Directive> globals = Directive.select(top, "global_defs");
         Map<String, Directive> present = new HashMap<>();
         globals.forEach(block -> block.block.forEach(line -> present.put(line.keyword(), line)));
         Directive fifo = present.get("vrrp_notify_fifo");
         if (fifo == null || fifo.wordOr(1, "").equals(FIFO)) {
             draft.settings.put("vrrp-notify-fifo", Forms.string(FIFO));
         } else {
-            draft.remarks.differs(
-                    fifo,
+            fifo.differs(
                     "another program reads this FIFO, so Weir does not know which node has the VIPs; see :vrrp-notify-fifo");
         }
+        boolean setsSecurity = present.containsKey("enable_script_security") || present.containsKey("script_user");
         String lines = (fifo == null ? "    vrrp_notify_fifo " + FIFO + "\n" : "")
                 + (present.containsKey("vrrp_garp_master_refresh") ? "" : "    vrrp_garp_master_refresh 2\n")
-                + (hasScripts(top)
-                                || present.containsKey("enable_script_security")
-                                || present.containsKey("script_user")
-                        ? ""
-                        : "    enable_script_security\n    script_user root\n");
+                + (hasScripts() || setsSecurity ? "" : "    enable_script_security\n    script_user root\n");
         if (globals.isEmpty()) {
             insertions.put(0, "global_defs {\n" + lines + "}\n\n");
         } else if (!lines.isEmpty()) {
@@ -249,12 +232,11 @@ final class VrrpText {
     }
 
     /** Whether keepalived's file runs any scripts. Adding enable_script_security could break those scripts. */
-    private static boolean hasScripts(List<Directive> top) {
+    private boolean hasScripts() {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))
                 .flatMap(block -> block.block.stream())
-                .anyMatch(line -> line.keyword().matches("notify(_.*)?|(.*_)?script")
-                        && !line.keyword().equals("track_script"));
+                .anyMatch(line -> line.is("notify(_.*)?|(.*_)?script") && !line.is("track_script"));
     }
 
     private KeepalivedReader.Span span(Directive directive) {
@@ -269,44 +251,26 @@ final class VrrpText {
         if (KeepalivedReader.words(reader.text.get(span(block).last()), true).equals(List.of("}"))) {
             insertions.merge(span(block).last(), lines, String::concat);
         } else {
-            draft.remarks.differs(
-                    block,
-                    "its closing brace has no line of its own; add to keepalived's new file by hand: "
-                            + lines.strip().replaceAll("\\s+", " "));
+            block.differs("its closing brace has no line of its own; add to keepalived's new file by hand: "
+                    + lines.strip().replaceAll("\\s+", " "));
         }
     }
 
-    /**
-     * Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program}. Their checks would fail once
-     * the program is stopped.
-     */
-    private static List<Directive> trackersOf(String program, List<Directive> top) {
-        return definitions(top)
+    /** Returns the trackers that monitor {@code program}. Their checks would fail once the program is stopped. */
+    private List<Directive> trackersOf(String program) {
+        return trackers.stream()
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())
                         .flatMap(line -> line.from(1).stream())
                         .anyMatch(word -> word.toLowerCase(Locale.ROOT).contains(program)))
                 .toList();
     }
 
-    /** Returns the vrrp_script and vrrp_track_process blocks, except Weir's own and those in {@code known}. */
-    private static List<Directive> otherTrackers(List<Directive> known, List<Directive> top) {
-        return definitions(top)
-                .filter(definition ->
-                        !known.contains(definition) && !definition.wordOr(1, "").startsWith("weir_"))
-                .toList();
-    }
-
-    private static Stream<Directive> definitions(List<Directive> top) {
-        return top.stream()
-                .filter(directive -> Patterns.matches(directive.keyword(), "vrrp_script|vrrp_track_process"));
-    }
-
     /**
      * Returns a note with the estimated failover time. A VRRP backup takes over after 3 + (256 - priority) / 256 advert
      * intervals (RFC 5798, section 6.1), which is 3.6 intervals at priority 100.
      */
-    private static Optional<String> failoverPause(List<Directive> instances) {
-        return instances.stream()
+    private String failoverPause() {
+        BigDecimal interval = instances.stream()
                 .map(instance -> instance.all("advert_int")
                         .map(line -> line.wordOr(1, ""))
                         .filter(seconds -> Patterns.matches(seconds, "[0-9]{1,3}(\\.[0-9]{1,6})?"))
@@ -314,12 +278,9 @@ final class VrrpText {
                         .findFirst()
                         .orElse(BigDecimal.ONE))
                 .max(BigDecimal::compareTo)
-                .map(seconds ->
-                        "With advert_int %s, connections pause for about %s s when the master dies. To change that, edit keepalived's file on both hosts; values below 1 need vrrp_version 3."
-                                .formatted(
-                                        seconds.toPlainString(),
-                                        seconds.multiply(new BigDecimal("3.6"))
-                                                .setScale(1, RoundingMode.HALF_UP)
-                                                .toPlainString()));
+                .orElseThrow();
+        BigDecimal pause = interval.multiply(new BigDecimal("3.6")).setScale(1, RoundingMode.HALF_UP);
+        return "With advert_int %s, connections pause for about %s s when the master dies. To change that, edit keepalived's file on both hosts; values below 1 need vrrp_version 3."
+                .formatted(interval.toPlainString(), pause.toPlainString());
     }
 }

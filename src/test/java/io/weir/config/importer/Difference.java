@@ -26,7 +26,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     /** Returns the differences that the importer reported. Leaves out remarks that have no {@link Effect}. */
     public static List<Difference> allOf(Import imported) {
-        return imported.draft.remarks.effects().stream()
+        return imported.draft.remarks.effects.stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))
                 .toList();
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RuleListTest {
 
     private static final ImportedListener LISTENER = new ImportedListener(
-            new Directive(new Line(Path.of("in"), 1), List.of("bind")),
+            new Directive(new Remarks(), new Line(Path.of("in"), 1), List.of("bind")),
             ImportedListener.ANY_V4,
             PortRange.of(443),
             Protocol.TCP,
