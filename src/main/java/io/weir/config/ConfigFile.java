@@ -41,7 +41,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** A parsed, valid configuration, together with the line number of each value. */
 public final class ConfigFile {
@@ -214,19 +213,13 @@ public final class ConfigFile {
     /** Warnings about ineffective, suspicious or insecure settings, one line each. */
     public List<String> warnings() {
         Map<String, String> hosts = hosts();
-        return Stream.of(
-                        IneffectiveSettings.in(desired, hosts, lines),
-                        Exposures.in(desired, path, FileAccess::of, lines),
-                        unusableTargetFiles(hosts))
-                .flatMap(List::stream)
-                .map(warning -> warning.render(name))
-                .toList();
+        List<ConfigFinding> warnings = new ArrayList<>(IneffectiveSettings.in(desired, hosts, lines));
+        warnings.addAll(Exposures.in(desired, path, FileAccess::of, lines));
+        warnings.addAll(unusableTargetFiles(hosts));
+        return warnings.stream().map(warning -> warning.render(name)).toList();
     }
 
-    /**
-     * Returns a warning for each unusable file of targets. A configuration that does not come from a file may be
-     * untrusted, so the files that it names are not opened.
-     */
+    /** Opens the files of targets only for a configuration from a file, because any other may be untrusted. */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
         if (path.isEmpty()) {
             return List.of();

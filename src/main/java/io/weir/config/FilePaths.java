@@ -54,16 +54,15 @@ public final class FilePaths {
     /** Returns an error if {@code wanted} names a file of targets that the running proxies do not already read. */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         String advice = settings.revisions()
-                ? "add it with 'weir edit' or 'weir apply'"
-                : "write it there and run 'weir reload'";
+                ? ": add it with 'weir edit' or 'weir apply'"
+                : ": write it there and run 'weir reload'";
         return TargetSource.files(wanted)
                 .distinct()
                 .filter(file -> TargetSource.files(running.stream().flatMap(Proxy::targets))
                         .noneMatch(file::equals))
                 .findFirst()
-                .map(file -> "only the configuration file may name the file " + file
-                        + ": " + advice
-                        + ", or send the targets");
+                .map(file ->
+                        "only the configuration file may name the file " + file + advice + ", or send the targets");
     }
 
     /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */

@@ -152,12 +152,9 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     /** Removes the embedded prefix lists from a configuration text, and appends {@code lists} instead. */
     public static String attach(String text, Collection<StoredList> lists) {
         String plain = strip(text);
-        return plain
-                + (lists.isEmpty() || plain.isEmpty() || plain.endsWith("\n") ? "" : "\n")
-                + lists.stream()
-                        .sorted(Comparator.comparing(StoredList::file))
-                        .map(StoredList::line)
-                        .collect(Collectors.joining());
+        boolean needsNewline = !lists.isEmpty() && !plain.isEmpty() && !plain.endsWith("\n");
+        Stream<StoredList> sorted = lists.stream().sorted(Comparator.comparing(StoredList::file));
+        return plain + (needsNewline ? "\n" : "") + sorted.map(StoredList::line).collect(Collectors.joining());
     }
 
     private String line() {

@@ -83,21 +83,21 @@ final class Draft {
      * can share a proxy only if these are equal, because a proxy serves the same address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
-        return !listener.isWildcard()
-                ? Set.of()
-                : all.stream()
-                        .filter(other -> other.isWildcard()
-                                && other.ports().equals(listener.ports())
-                                && other.protocol() == listener.protocol()
-                                && other.device().equals(listener.device()))
-                        .map(ImportedListener::address)
-                        .collect(Collectors.toSet());
+        if (!listener.isWildcard()) {
+            return Set.of();
+        }
+        return all.stream()
+                .filter(other -> other.isWildcard() && other.device().equals(listener.device()))
+                .filter(other -> other.ports().equals(listener.ports()) && other.protocol() == listener.protocol())
+                .map(ImportedListener::address)
+                .collect(Collectors.toSet());
     }
 
     /** Reports a mismatch of address families, such as an IPv6 listener whose clients cannot reach IPv4 servers. */
     private static void requireFamily(ImportedListener listener, Routing routing, Map<String, String> options) {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
+        String rule = "Weir sends " + clients + " clients only to " + clients + " servers";
         boolean translates = routing.pools().stream()
                 .allMatch(pool ->
                         ":full-nat".equals(options.getOrDefault("mode", pool.options.getOrDefault("mode", ""))));
@@ -106,19 +106,14 @@ final class Draft {
                 .filter(pool -> !translates || pool.mayServe(family))
                 .toList();
         if (pools.size() == routing.pools().size() && pools.stream().noneMatch(pool -> pool.mayServe(family))) {
-            throw new Unsupported("in this mode Weir sends " + clients + " clients only to " + clients
-                    + " servers, and there is none; name the servers' " + clients
+            throw new Unsupported("in this mode " + rule + ", and there is none; name the servers' " + clients
                     + " addresses too, or remove this listener");
         }
         List<Server> servers = Pool.servers(pools).toList();
         Directive origin = listener.origin();
         if (!servers.stream().allMatch(server -> server.mayServe(family))) {
-            origin.differs(
-                    Effect.clientsOf(family),
-                    "Weir sends " + clients + " clients only to " + clients + " servers"
-                            + (translates ? " if there are any" : "")
-                            + ", so the other servers get none of these clients; name their " + clients
-                            + " addresses too");
+            String result = "the other servers get none of these clients; name their " + clients + " addresses too";
+            origin.differs(Effect.clientsOf(family), rule + (translates ? " if there are any" : "") + ", so " + result);
         } else if (!translates
                 && family == IpAddress.Family.V6
                 && servers.stream().anyMatch(Server::isNamed)) {
@@ -138,12 +133,10 @@ final class Draft {
         var byPlace = merged(
                 listeners.stream().map(List::of).toList(),
                 some -> List.of(address(some), some.getFirst().ports()));
-        var byAddress = merged(
-                byPlace,
-                some -> List.of(
-                        address(some),
-                        setOf(some, ImportedListener::protocol),
-                        mapsPorts ? some.getFirst().ports() : ""));
+        var byAddress = merged(byPlace, some -> {
+            Object ports = mapsPorts ? some.getFirst().ports() : "";
+            return List.of(address(some), setOf(some, ImportedListener::protocol), ports);
+        });
         return merged(
                 byAddress,
                 some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));

@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /** A {@code server} block of nginx's stream module, including the directives that it inherits. */
 final class NginxServer {
@@ -158,14 +157,12 @@ final class NginxServer {
 
     /** Evaluates the allow and deny rules for a client. The first matching rule applies. */
     private boolean isAllowed(Connection connection) {
-        return firstRule.isEmpty()
-                || IntStream.rangeClosed(0, connection.clients().prefixLength())
-                        .mapToObj(length ->
-                                firstRule.get(new Cidr(connection.clients().address(), length)))
-                        .filter(Objects::nonNull)
-                        .min(Comparator.naturalOrder())
-                        .map(allows::get)
-                        .orElse(true);
+        Cidr clients = connection.clients();
+        int first = allows.size();
+        for (int length = 0; length <= clients.prefixLength() && first > 0; length++) {
+            first = Math.min(first, firstRule.getOrDefault(new Cidr(clients.address(), length), first));
+        }
+        return first == allows.size() || allows.get(first);
     }
 
     private void pass(Directive pass) {

@@ -25,6 +25,11 @@ final class Pool {
         return servers.stream().anyMatch(server -> server.mayServe(clients));
     }
 
+    /** Like {@link #mayServe}, but a host name counts only as IPv4. */
+    boolean hasServerOf(IpAddress.Family family) {
+        return servers.stream().anyMatch(server -> server.host.contains(":") == (family == IpAddress.Family.V6));
+    }
+
     /** Makes all servers but the first into backups. A backup is used only if all servers before it have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);

@@ -127,16 +127,13 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether some pool has no server in an address family that clients may use. A host name counts as IPv4. */
+    /** Whether some pool has no server in an address family that clients may use. */
     private boolean needsOtherFamily() {
-        return Stream.concat(
-                        addresses.stream(), routing.bySource().keySet().stream().map(Cidr::address))
+        Stream<IpAddress> sources = routing.bySource().keySet().stream().map(Cidr::address);
+        return Stream.concat(addresses.stream(), sources)
                 .map(IpAddress::family)
                 .distinct()
-                .anyMatch(family -> pools.stream()
-                        .anyMatch(pool -> pool.servers.stream()
-                                .noneMatch(server -> server.mayServe(family)
-                                        && (family == IpAddress.Family.V4 || !server.isNamed()))));
+                .anyMatch(family -> pools.stream().anyMatch(pool -> !pool.hasServerOf(family)));
     }
 
     private void remarkServersOnThisHost() {

@@ -80,13 +80,12 @@ public final class HealthCheckKeys {
     }
 
     private static Optional<List<Integer>> range(String text) {
-        return Optional.of(text)
-                .filter(RANGE.asMatchPredicate())
-                .map(_ -> IntStream.rangeClosed(
-                                Integer.parseInt(text.substring(0, 3)), Integer.parseInt(text.substring(4)))
-                        .boxed()
-                        .toList())
-                .filter(codes -> !codes.isEmpty());
+        if (!RANGE.matcher(text).matches()) {
+            return Optional.empty();
+        }
+        int first = Integer.parseInt(text.substring(0, 3));
+        int last = Integer.parseInt(text.substring(4));
+        return CommonKinds.nonEmpty(IntStream.rangeClosed(first, last).boxed().toList());
     }
 
     /** Groups consecutive codes for output. Short runs stay single codes, as earlier versions cannot parse ranges. */

@@ -188,31 +188,20 @@ public final class TargetKeys {
         if (!CommonKinds.isRange(value)) {
             return Kind.PORT.read(value);
         }
-        return CommonKinds.PORT_RANGE
-                .read(value)
-                .flatMap(range -> List.of(range).equals(listener)
-                        ? Optional.of(0)
-                        : value.refuse(
-                                "found " + range + "; a target has one port, or none, and then gets the port that the"
-                                        + " client asked for: leave :port out, and give the range to :listen"));
+        Optional<PortRange> range = CommonKinds.PORT_RANGE.read(value);
+        if (range.isPresent() && !List.of(range.get()).equals(listener)) {
+            return value.refuse("found " + range.get() + "; a target has one port, or none, and then gets the port"
+                    + " that the client asked for: leave :port out, and give the range to :listen");
+        }
+        return range.map(_ -> 0);
     }
 
     private static Optional<Destination> destination(Keys<Target> keys, Optional<Integer> port) {
         Optional<Endpoint> address = keys.key(
                         "ip", "IPv4 or IPv6 address; write a link-local address as `fe80::1%eth0`")
-                .maybe(
-                        ADDRESS,
-                        "required unless `:host`, `:srv` or `:file` is set",
-                        target -> target.destination() instanceof Destination.Fixed fixed
-                                ? Optional.of(fixed.endpoint())
-                                : Optional.empty());
+                .maybe(ADDRESS, "required unless `:host`, `:srv` or `:file` is set", TargetKeys::endpoint);
         Optional<String> host = keys.key("host", "DNS name; its addresses become targets and share the weight equally")
-                .maybe(
-                        HOST,
-                        "none",
-                        target -> named(target)
-                                .filter(name -> TargetSource.of(name).isEmpty())
-                                .map(Destination.Named::host));
+                .maybe(HOST, "none", TargetKeys::hostName);
         Optional<TargetSource> srv = keys.key("srv", "DNS name whose SRV records list the targets")
                 .maybe(SRV, "none", target -> source(target, TargetSource.Kind.SRV));
         Optional<TargetSource> file = keys.key("file", "watched file that lists the targets")
@@ -259,6 +248,14 @@ public final class TargetKeys {
                 ? value.refuseFor(
                         "write the absolute path of the file, or its path below the directory of the configuration file")
                 : Optional.of(plain);
+    }
+
+    private static Optional<Endpoint> endpoint(Target target) {
+        return target.destination() instanceof Destination.Fixed(Endpoint at) ? Optional.of(at) : Optional.empty();
+    }
+
+    private static Optional<String> hostName(Target target) {
+        return named(target).filter(name -> TargetSource.of(name).isEmpty()).map(Destination.Named::host);
     }
 
     private static Optional<Destination.Named> named(Target target) {

@@ -57,18 +57,14 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
                 findings.add(
                         sourceRoute(path, route.route()) + ".source",
                         name(route.clients()) + " clients never reach the VIP, which is " + name(route.vip()));
-            case Contradiction.SourceTaken taken ->
-                duplicate(
-                        "source",
-                        sourceRoute(path, taken.route()),
-                        sourceRoute(path, taken.first()),
-                        "the source " + taken.source().text() + " is routed twice");
-            case Contradiction.SniNameTaken taken ->
-                duplicate(
-                        "sni-hostname",
-                        sniRoute(path, taken.route()),
-                        sniRoute(path, taken.first()),
-                        "the name " + taken.hostname() + " is routed twice");
+            case Contradiction.SourceTaken taken -> {
+                String message = "the source " + taken.source().text() + " is routed twice";
+                duplicate("source", sourceRoute(path, taken.route()), sourceRoute(path, taken.first()), message);
+            }
+            case Contradiction.SniNameTaken taken -> {
+                String message = "the name " + taken.hostname() + " is routed twice";
+                duplicate("sni-hostname", sniRoute(path, taken.route()), sniRoute(path, taken.first()), message);
+            }
             case Contradiction.FamilyUnserved unserved -> unserved(path, unserved.group(), unserved.clients());
             case Contradiction.LinkLocal target -> findings.add(path, target.text());
             case Contradiction.Loopback target -> findings.add(path, target.text());

@@ -144,17 +144,17 @@ public final class IneffectiveSettings {
         }
         if (!proxy.isChecked(settings)) {
             unused(path, "without a :health-check", "notify");
-        } else if (!hasTcp
-                && proxy.targets()
-                        .map(target -> target.healthCheck().orElse(proxy.healthDefaults(settings)))
-                        .anyMatch(check -> check.needsPort()
-                                && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
-                                        .contains(check.type())
-                                && check.port().isEmpty())) {
+        } else if (!hasTcp && proxy.targets().anyMatch(target -> isOwnPortCheckedByTcp(target, proxy))) {
             warnings.add(
                     path,
                     "takes only UDP, but its targets are checked by TCP on the same port: write :health-check {:type :udp}, :dns or :ping, or the :port that takes TCP");
         }
+    }
+
+    private boolean isOwnPortCheckedByTcp(Target target, Proxy proxy) {
+        HealthCheck check = target.healthCheck().orElse(proxy.healthDefaults(settings));
+        boolean usesUdp = check.type() == HealthCheck.Type.UDP || check.type() == HealthCheck.Type.DNS;
+        return check.needsPort() && !usesUdp && check.port().isEmpty();
     }
 
     private static boolean hasBackup(Group group) {

@@ -91,14 +91,16 @@ public final class Setup {
 
     /** Warns about NAT source addresses that are in use. Sends no ARP in a cloud, which may answer for any address. */
     public List<String> sourceWarnings() {
-        return place.sources.keySet().stream()
-                .flatMap(source -> SourceWarnings.fixed(source, network)
-                        .filter(_ -> request.isPair())
-                        .or(() -> Optional.of(source)
-                                .filter(_ -> request.cloud().addressHook().isEmpty() && network.isTaken(source))
-                                .map(SourceWarnings::taken))
-                        .stream())
-                .toList();
+        List<String> warnings = new ArrayList<>();
+        for (IpAddress source : place.sources.keySet()) {
+            Optional<String> fixed = SourceWarnings.fixed(source, network);
+            if (fixed.isPresent() && request.isPair()) {
+                warnings.add(fixed.get());
+            } else if (request.cloud().addressHook().isEmpty() && network.isTaken(source)) {
+                warnings.add(SourceWarnings.taken(source));
+            }
+        }
+        return List.copyOf(warnings);
     }
 
     /** The text of {@code bird.conf}; empty without BGP. */
