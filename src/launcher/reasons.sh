@@ -43,6 +43,6 @@ fill() {
     [[ -e $file && $(<"$file") == "$text" ]] || printf '%s\n' "$text" >"$file"
 }
 
-java_rows | fill java/io/weir/dataplane/abi/Reason.java
+java_rows | fill java/io/weir/stats/Reason.java
 code_rows | fill java/io/weir/stats/diagnosis/ReasonCodes.java
 dashboard_rows | fill resources/io/weir/admin/server/dashboard/reason-table.js

@@ -1,4 +1,4 @@
-package io.weir.dataplane.abi;
+package io.weir.stats;
 
 import java.util.Locale;
 

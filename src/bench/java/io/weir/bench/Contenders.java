@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.dataplane.abi.Reason;
+import io.weir.stats.Reason;
 import java.util.Optional;
 
 /**

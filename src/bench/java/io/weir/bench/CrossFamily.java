@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Plural;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.weir.bench;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Xdp;
+import io.weir.stats.Reason;
 import io.weir.traffic.FrameSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
-import io.weir.dataplane.abi.Reason;
+import io.weir.stats.Reason;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.weir.bench;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
+import io.weir.stats.Reason;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

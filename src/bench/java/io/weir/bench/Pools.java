@@ -2,9 +2,9 @@
 package io.weir.bench;
 
 import io.weir.bench.PoolTables.Key;
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Mode;
+import io.weir.stats.Reason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

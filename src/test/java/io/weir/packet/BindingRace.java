@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
+import static io.weir.stats.Reason.HELLO_DROPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.packet.Hellos.Outcome;

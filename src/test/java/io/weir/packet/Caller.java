@@ -1,7 +1,5 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
-import static io.weir.dataplane.abi.Reason.SYN_ANSWERED;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
@@ -9,6 +7,8 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
+import static io.weir.stats.Reason.HELLO_TAKEN;
+import static io.weir.stats.Reason.SYN_ANSWERED;
 
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;

@@ -10,13 +10,13 @@ import static io.weir.packet.Role.THIRD_TARGET;
 import static io.weir.packet.Role.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.HashSeed;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.packet.Counters.Count;
 import io.weir.policy.FlowHash;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

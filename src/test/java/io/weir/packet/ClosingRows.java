@@ -12,9 +12,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for closing TCP flows by FIN or RST, and for new connections that reuse their addresses and ports. */

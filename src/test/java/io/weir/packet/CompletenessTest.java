@@ -2,8 +2,8 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

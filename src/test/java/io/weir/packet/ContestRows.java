@@ -1,7 +1,5 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
@@ -9,11 +7,13 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
+import static io.weir.stats.Reason.HELLO_DROPPED;
+import static io.weir.stats.Reason.HELLO_TAKEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.stream.Stream;
 

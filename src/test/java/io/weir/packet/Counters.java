@@ -1,8 +1,8 @@
 package io.weir.packet;
 
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
+import io.weir.stats.Reason;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;

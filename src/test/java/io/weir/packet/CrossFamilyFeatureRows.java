@@ -21,7 +21,6 @@ import static io.weir.packet.Transport.UDP;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Flow;
@@ -30,6 +29,7 @@ import io.weir.model.Protocol;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.ProxyProtocolRows.Headed;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Prediction;
 import java.nio.ByteBuffer;
 import java.util.List;

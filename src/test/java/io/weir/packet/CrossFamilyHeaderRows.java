@@ -9,7 +9,6 @@ import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -17,6 +16,7 @@ import io.weir.packet.Crossing.End;
 import io.weir.packet.Packet.Extension;
 import io.weir.packet.Transport.Tcp;
 import io.weir.packet.Transport.Udp;
+import io.weir.stats.Reason;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -6,10 +6,10 @@ import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.VIP;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Crossing.End;
 import io.weir.packet.Transport.Icmp;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

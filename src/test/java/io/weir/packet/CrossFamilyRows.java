@@ -14,12 +14,12 @@ import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
 import io.weir.packet.Transport.Udp;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;

@@ -16,11 +16,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.function.Consumer;

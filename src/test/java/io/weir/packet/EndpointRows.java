@@ -14,10 +14,10 @@ import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;

@@ -6,9 +6,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.CloseFlags;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.Reason;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
 import java.time.Duration;

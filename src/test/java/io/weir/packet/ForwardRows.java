@@ -19,9 +19,9 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.function.UnaryOperator;
 

@@ -6,11 +6,11 @@ import static io.weir.packet.Role.NARROW_TARGET;
 import static io.weir.packet.Role.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Crossing.End;
 import io.weir.packet.DirectReturnRows.Direct;
 import io.weir.packet.Packet.Piece;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;

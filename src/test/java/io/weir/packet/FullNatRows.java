@@ -20,12 +20,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Icmp;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -14,13 +14,13 @@ import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Settings;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Optional;
 

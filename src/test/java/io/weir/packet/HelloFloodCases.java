@@ -3,9 +3,9 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Hellos.Outcome;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

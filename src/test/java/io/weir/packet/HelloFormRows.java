@@ -1,18 +1,18 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.abi.Reason.HELLO_DROPPED;
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
-import static io.weir.dataplane.abi.Reason.SYN_ANSWERED;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.SYN;
+import static io.weir.stats.Reason.CONNECTION_UNKNOWN;
+import static io.weir.stats.Reason.HELLO_DROPPED;
+import static io.weir.stats.Reason.HELLO_TAKEN;
+import static io.weir.stats.Reason.SYN_ANSWERED;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for SNI routing when the handshake or the ClientHello arrives in unusual packets. */

@@ -1,7 +1,5 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
@@ -12,6 +10,8 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
+import static io.weir.stats.Reason.CONNECTION_UNKNOWN;
+import static io.weir.stats.Reason.HELLO_TAKEN;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,9 +1,9 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.abi.Reason.HELLO_REJECTED;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
+import static io.weir.stats.Reason.CONNECTION_UNKNOWN;
+import static io.weir.stats.Reason.HELLO_REJECTED;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.weir.packet.Hellos.Outcome;

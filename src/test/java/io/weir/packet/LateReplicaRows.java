@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.CONNECTION_UNKNOWN;
-import static io.weir.dataplane.abi.Reason.FLOW_PENDING;
-import static io.weir.dataplane.abi.Reason.PROMOTED;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Transport.ACK;
+import static io.weir.stats.Reason.CONNECTION_UNKNOWN;
+import static io.weir.stats.Reason.FLOW_PENDING;
+import static io.weir.stats.Reason.PROMOTED;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.FlowCommandAbi;

@@ -7,12 +7,12 @@ import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Optional;
 

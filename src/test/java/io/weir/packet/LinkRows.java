@@ -6,9 +6,9 @@ import static io.weir.packet.Role.NEAR_LINK_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for targets with link-local addresses, which cannot be found by a route lookup. */

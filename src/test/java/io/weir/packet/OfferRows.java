@@ -1,9 +1,9 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.SynOptions.ABSENT;
 import static io.weir.packet.Transport.ACK;
+import static io.weir.stats.Reason.HELLO_TAKEN;
 
 import java.util.List;
 import java.util.Map;

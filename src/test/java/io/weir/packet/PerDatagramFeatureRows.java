@@ -14,7 +14,6 @@ import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
@@ -22,6 +21,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.packet.ClientSocket.Mode;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Prediction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

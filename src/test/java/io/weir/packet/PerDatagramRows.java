@@ -10,12 +10,12 @@ import static io.weir.packet.Role.THIRD_TARGET;
 import static io.weir.packet.Role.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.ClientSocket.Mode;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -10,9 +10,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for connections that the data path first sees after their handshake, or after one end has closed. */

@@ -14,12 +14,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.PoolAbi;
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Cidr;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;

@@ -15,11 +15,11 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.ArrayList;
 import java.util.List;
 

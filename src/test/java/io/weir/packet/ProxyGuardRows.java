@@ -16,11 +16,11 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.ProxyProtocolRows.Headed;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;

@@ -12,12 +12,12 @@ import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -16,7 +16,6 @@ import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.flow.FlowRecord;
 import io.weir.linux.bpf.BpfMap;
@@ -24,6 +23,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;

@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.packet.Counters.Count;
+import io.weir.stats.Reason;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,10 +14,10 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.linux.bpf.Cpus;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

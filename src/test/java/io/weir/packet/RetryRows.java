@@ -11,10 +11,10 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.util.HexFormat;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.Reason;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Consumer;

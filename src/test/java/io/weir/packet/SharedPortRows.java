@@ -13,9 +13,9 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for a client that connects from one port to several VIPs that have the same targets. */

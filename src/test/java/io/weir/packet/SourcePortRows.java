@@ -16,10 +16,10 @@ import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Protocol;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;

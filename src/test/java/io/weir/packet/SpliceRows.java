@@ -1,19 +1,19 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
+import static io.weir.stats.Reason.HELLO_TAKEN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowCopies;
 import io.weir.model.Flow;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

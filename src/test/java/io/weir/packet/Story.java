@@ -4,11 +4,11 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Prediction;
 import io.weir.stats.diagnosis.Question;
 import java.util.Arrays;

@@ -1,12 +1,12 @@
 package io.weir.packet;
 
-import static io.weir.dataplane.abi.Reason.HELLO_TAKEN;
-import static io.weir.dataplane.abi.Reason.SYN_ANSWERED;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
+import static io.weir.stats.Reason.HELLO_TAKEN;
+import static io.weir.stats.Reason.SYN_ANSWERED;
 
-import io.weir.dataplane.abi.Reason;
+import io.weir.stats.Reason;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

@@ -8,7 +8,6 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Flow;
@@ -16,6 +15,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.model.TranslatedSource;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
+import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Optional;
 

@@ -8,11 +8,11 @@ import static io.weir.packet.Role.THIRD_TARGET;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.Reason;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;

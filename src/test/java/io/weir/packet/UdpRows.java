@@ -8,9 +8,9 @@ import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.List;
 
 /** Test cases for UDP flows, and for the special values of UDP checksums. */

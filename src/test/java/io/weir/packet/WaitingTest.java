@@ -12,12 +12,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.TestRun;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.ProxyProtocolRows.Headed;
+import io.weir.stats.Reason;
 import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -5,7 +5,6 @@ import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.dataplane.PinnedDataplane;
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.Image;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
@@ -16,6 +15,7 @@ import io.weir.node.host.Finding;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.Reason;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

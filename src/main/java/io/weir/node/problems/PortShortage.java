@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.problems;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.engine.Snapshot;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.Reason;
 import java.util.Map;
 import java.util.Optional;
 

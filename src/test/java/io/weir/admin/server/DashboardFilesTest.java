@@ -3,7 +3,7 @@ package io.weir.admin.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.admin.Rig;
-import io.weir.dataplane.abi.Reason;
+import io.weir.stats.Reason;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;

@@ -4,13 +4,13 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.host.KernelFeature;
 import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
 import io.weir.stats.DataPathCounts.Table;
+import io.weir.stats.Reason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import io.weir.engine.image.ServiceOptions;
 import io.weir.linux.bpf.Btf;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Prediction;
 import io.weir.testing.Clang;
 import java.io.IOException;

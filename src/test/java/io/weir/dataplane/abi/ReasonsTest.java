@@ -3,6 +3,7 @@ package io.weir.dataplane.abi;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.weir.stats.Reason;
 import io.weir.testing.Clang;
 import java.io.IOException;
 import java.nio.file.Files;

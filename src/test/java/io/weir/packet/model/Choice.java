@@ -1,6 +1,5 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Cidr;
 import io.weir.model.HashSeed;
 import io.weir.model.IpAddress;
@@ -12,6 +11,7 @@ import io.weir.packet.Setup;
 import io.weir.packet.Side;
 import io.weir.packet.Slice;
 import io.weir.policy.FlowHash;
+import io.weir.stats.Reason;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -12,6 +11,7 @@ import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.PieceKey;
 import io.weir.packet.Tables.State;
 import io.weir.packet.Transport;
+import io.weir.stats.Reason;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;

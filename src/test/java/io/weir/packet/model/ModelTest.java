@@ -2,7 +2,6 @@ package io.weir.packet.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.linux.KernelException;
 import io.weir.model.IpAddress;
@@ -14,6 +13,7 @@ import io.weir.packet.PeerFlows;
 import io.weir.packet.Setup;
 import io.weir.packet.Surroundings;
 import io.weir.packet.Tables;
+import io.weir.stats.Reason;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Hook;
 import io.weir.packet.Role;
 import io.weir.packet.Side;
 import io.weir.packet.Tables.State;
 import io.weir.packet.model.Model.Outcome;
+import io.weir.stats.Reason;
 import java.util.Set;
 
 /** Models how the data path sends a packet, including the failures and the reverse path check. */

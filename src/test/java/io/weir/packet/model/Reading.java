@@ -5,11 +5,11 @@ import static io.weir.packet.Transport.ICMPV6;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Packet;
 import io.weir.packet.Tables;
+import io.weir.stats.Reason;
 
 /** A frame as parsed by the model. Holds the header fields, or the reason why the data path skips or drops it. */
 final class Reading {

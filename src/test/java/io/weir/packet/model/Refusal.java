@@ -1,6 +1,6 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.abi.Reason;
+import io.weir.stats.Reason;
 
 /** The reason why a packet is not translated. */
 final class Refusal extends Exception {

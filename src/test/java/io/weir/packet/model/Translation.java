@@ -3,10 +3,10 @@ package io.weir.packet.model;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Mac;
 import io.weir.packet.Side;
+import io.weir.stats.Reason;
 
 /** Writes the addresses and ports of a flow into a packet. */
 final class Translation {

@@ -11,7 +11,6 @@ import static io.weir.packet.model.Segments.isOpening;
 import static io.weir.packet.model.Segments.payload;
 import static io.weir.packet.model.Segments.takesFin;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hook;
 import io.weir.packet.Listener;
@@ -20,6 +19,7 @@ import io.weir.packet.Setup;
 import io.weir.packet.Side;
 import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
+import io.weir.stats.Reason;
 import java.util.Optional;
 
 /**

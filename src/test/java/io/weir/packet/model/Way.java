@@ -1,11 +1,11 @@
 package io.weir.packet.model;
 
-import io.weir.dataplane.abi.Reason;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.packet.Mac;
 import io.weir.packet.Role;
 import io.weir.packet.Side;
+import io.weir.stats.Reason;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
