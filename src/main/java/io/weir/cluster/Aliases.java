@@ -51,7 +51,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Like {@link #resolve}, but also uses expired aliases and those of dead nodes. */
+    /** Like {@link #resolve}, even if the alias has expired or its node is no longer a member. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

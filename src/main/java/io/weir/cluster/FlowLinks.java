@@ -45,7 +45,8 @@ final class FlowLinks implements AutoCloseable {
         @Override
         public void up(Identity peer) {
             synchronized (FlowLinks.this) {
-                if (equals(routes.get(node)) && peer.node().equals(node)) {
+                boolean isCurrent = equals(routes.get(node));
+                if (isCurrent && peer.node().equals(node)) {
                     up = true;
                     Link adapter = new Link(node, this, holds(peer), peer.has(Capability.CLOSE_FLAGS));
                     replication.ifPresent(listener -> listener.up(adapter));

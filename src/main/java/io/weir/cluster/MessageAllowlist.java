@@ -151,7 +151,7 @@ final class MessageAllowlist {
 
     /**
      * Rejects a message that would crash one of scalecube's threads. The content must have the class that belongs to
-     * the qualifier. Exactly the qualifiers in {@link #IN_GOSSIP} must arrive inside a gossip message.
+     * the qualifier. A message must be nested in a gossip message if and only if {@link #IN_GOSSIP} has its qualifier.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

@@ -93,8 +93,8 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.restore(stored, restored, draining, readClock()));
     }
 
-    public Map<FactKey, SharedFact> lasting() {
-        return locked(exchange::lasting);
+    public Map<FactKey, SharedFact> persistentFacts() {
+        return locked(exchange::persistentFacts);
     }
 
     /** Returns one problem for each target on whose health this node and a peer disagree. */

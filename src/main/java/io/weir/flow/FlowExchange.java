@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow.
-     * An older peer that lacks a feature of the new flow never receives it, and so needs a close event instead.
+     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow. A
+     * peer that does not support the new flow never receives it, and so needs a close event for the old flow.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
@@ -323,8 +323,8 @@ final class FlowExchange {
                 .orElseGet(own::count); // no peer has the full table yet, so every flow is unprotected
     }
 
-    Optional<Long> unheld(NodeId peer) {
-        return outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unheld);
+    Optional<Long> unsupportedFlows(NodeId peer) {
+        return outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unsupportedFlows);
     }
 
     Set<NodeId> incomplete() {

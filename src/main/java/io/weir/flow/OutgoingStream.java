@@ -115,7 +115,7 @@ final class OutgoingStream {
     }
 
     /** Returns the number of flows that are withheld from the peer because its Weir version does not support them. */
-    long unheld() {
+    long unsupportedFlows() {
         return own.hidden();
     }
 

@@ -257,6 +257,7 @@ final class ReplicatedFlows {
         return shadows.table(owner).orElse(table) != table;
     }
 
+    /** Applies the peer's opened and closed flows. {@code delayMillis} is the time that they spent in transit. */
     void apply(List<Change> changes, long delayMillis, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));

@@ -158,9 +158,9 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
      * Counts the flows that are not sent to a peer because the peer's Weir version does not support them. The result is
      * empty until this node has finished its initial sync to that peer.
      */
-    public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
+    public CompletableFuture<Optional<Long>> unsupportedFlows(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
-        enqueue(_ -> answer.complete(exchange.unheld(peer)));
+        enqueue(_ -> answer.complete(exchange.unsupportedFlows(peer)));
         return answer;
     }
 

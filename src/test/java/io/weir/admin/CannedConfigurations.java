@@ -100,7 +100,7 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
 
     @Override
     public Result change(UnaryOperator<Desired> change) {
-        author = Author.present();
+        author = Author.current();
         changed = change.apply(present.get());
         return RESULT;
     }

@@ -160,7 +160,7 @@ final class FactNode implements Process {
                 (_, drain) -> Drain.start(new Drain.Event.Start(drain.course().timeout(), 0), host.now()));
         Conditions stored = Conditions.NONE.withDrains(drains).withForced(before.forced());
         engine.restore(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
-        exchange.restore(earlier.exchange.lasting(), stored, Set.of(), readClock());
+        exchange.restore(earlier.exchange.persistentFacts(), stored, Set.of(), readClock());
     }
 
     private void configure() {

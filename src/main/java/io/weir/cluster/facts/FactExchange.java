@@ -93,7 +93,7 @@ public final class FactExchange {
     }
 
     /** Returns the target state to save across a restart. Health is omitted, because targets are checked again. */
-    public Map<FactKey, SharedFact> lasting() {
+    public Map<FactKey, SharedFact> persistentFacts() {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
 

@@ -76,7 +76,7 @@ record Handshake(
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(IDENTITY_BYTES));
-        check.require(peer); // the wrong node must not receive this node's identity
+        check.require(peer); // check first, so that a wrong node never receives this node's identity
         writer.send(new EncryptedFrame(
                 EncryptedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);

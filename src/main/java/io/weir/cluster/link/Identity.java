@@ -38,7 +38,7 @@ public record Identity(
         Standing standing,
         Set<Capability> capabilities) {
 
-    /** A kind of replicated data that a node can decode. Bits from 256 upwards are in the second flag byte. */
+    /** A kind of replicated data that a node can decode. Bit values above 0xff are sent in the second flag byte. */
     public enum Capability {
         SPLICING(1),
         SOURCE_NAT(4),

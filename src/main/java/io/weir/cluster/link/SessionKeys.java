@@ -2,7 +2,7 @@ package io.weir.cluster.link;
 
 import java.util.Optional;
 
-/** The ciphers of a {@link Session}, named after the sending side. Both are empty without encryption. */
+/** The ciphers of a {@link Session}, one for each sender. Both are empty without encryption. */
 record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byCalled, boolean forwardSecret) {
 
     private static final byte[] BY_CALLER = ClusterKey.ascii("weir link by caller");

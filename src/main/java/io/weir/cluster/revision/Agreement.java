@@ -300,7 +300,7 @@ public final class Agreement {
             List<String> failures = new ArrayList<>();
             replica.refusal()
                     .filter(refusal -> refusal.id().equals(revision.id()))
-                    .ifPresent(refusal -> failures.add("this node: " + refusal.why()));
+                    .ifPresent(refusal -> failures.add("this node: " + refusal.reason()));
             statuses.forEach((peer, status) -> {
                 if (status.refused().equals(revision.id()) && own.verdicts.containsKey(peer)) {
                     failures.add(peers.nameOf(peer) + ": " + status.refusal());
@@ -325,7 +325,7 @@ public final class Agreement {
                 replica.history().all().keySet(),
                 replica.running(),
                 replica.refusal().map(Replica.Refusal::id).orElse(""),
-                replica.refusal().map(Replica.Refusal::why).orElse(""),
+                replica.refusal().map(Replica.Refusal::reason).orElse(""),
                 proposal.map(own -> own.check.revision().id()).orElse(""),
                 peers.isSelfOut());
         if (!lastSent.equals(Optional.of(status)) || now - lastSentAt >= STATUS_EVERY_MS) {

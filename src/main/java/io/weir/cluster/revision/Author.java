@@ -14,7 +14,7 @@ public final class Author {
         return ScopedValue.where(NAME, name).call(work::get);
     }
 
-    public static String present() {
+    public static String current() {
         return NAME.orElse(System.getProperty("user.name") + " by the Java API");
     }
 }

@@ -155,7 +155,7 @@ public record History(Map<String, Header> all) {
         return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** Returns the number up to which revisions may be deleted. It is below that of each {@link #lost} revision. */
+    /** Returns the number up to which revisions may be deleted. The {@link #lost} revisions are always kept. */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0
@@ -164,7 +164,7 @@ public record History(Map<String, Header> all) {
     }
 
     /** Finds a revision by its id or its number. Only revisions in the {@link #ancestry} are found by number. */
-    public Optional<Header> called(String name) {
+    public Optional<Header> find(String name) {
         return get(name)
                 .or(() -> ancestry().stream()
                         .filter(header -> name.equals(String.valueOf(header.number())))

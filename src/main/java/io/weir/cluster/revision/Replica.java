@@ -25,9 +25,9 @@ public final class Replica {
     private static final long REPAIR_EVERY_MS = 1000;
 
     /** A revision that this node cannot run or store. */
-    public record Refusal(String id, String why) {
+    public record Refusal(String id, String reason) {
         public String text() {
-            return "revision " + Revision.numberOf(id) + ": " + why;
+            return "revision " + Revision.numberOf(id) + ": " + reason;
         }
     }
 
@@ -164,7 +164,7 @@ public final class Replica {
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();
-            read(head.parent()).ifPresent(earlier -> addCommitted(Revision.takingBack(head, earlier.text()), now));
+            read(head.parent()).ifPresent(earlier -> addCommitted(Revision.rollbackOf(head, earlier.text()), now));
         }
         return history.chain().stream().skip(isOverdue(now) ? 1 : 0).toList();
     }

@@ -88,7 +88,7 @@ public record Revision(Header header, String stored) {
     }
 
     /** Creates a revision that rolls back an unconfirmed revision. Every node computes an identical result. */
-    static Revision takingBack(Header unconfirmed, String earlierText) {
+    static Revision rollbackOf(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         Origin origin = new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed");
         return of(Optional.of(unconfirmed), origin, 0, List.of(), earlierText);

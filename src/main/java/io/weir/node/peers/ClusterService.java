@@ -225,14 +225,15 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private Optional<String> takeoverObstacle(NodeId peer) {
-        Optional<Long> unheld = flows.flatMap(thread -> thread.unheld(peer)
+        Optional<Long> unsupported = flows.flatMap(thread -> thread.unsupportedFlows(peer)
                 .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
                 .join());
-        if (unheld.isEmpty()) {
+        if (unsupported.isEmpty()) {
             return Optional.of(membership.nameOf(peer)
                     + " does not hold this node's connections: both need :sync-conntrack, see 'weir cluster'");
         }
-        return unheld.filter(count -> count > 0)
+        return unsupported
+                .filter(count -> count > 0)
                 .map(count -> membership.nameOf(peer) + " cannot hold " + Plural.of(count, "connection")
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }

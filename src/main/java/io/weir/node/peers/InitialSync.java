@@ -23,7 +23,10 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** The last value of {@code progress}. -1 starts the timeout at the first poll, after the data path has loaded. */
+    /**
+     * The last value of {@code progress}; each change restarts the timeout. The initial -1 makes the first poll count
+     * as a change, so the time that the data path takes to load is excluded.
+     */
     private long progressSeen = -1;
 
     private long progressAt;

@@ -68,7 +68,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         return byProxy;
     }
 
-    /** Adds the flows' targets to {@code targets}. A target that has no port, and so uses the VIP's, gets port 0. */
+    /** Adds the flows' targets to {@code targets}. Port 0 stands for a target that is configured without a port. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {

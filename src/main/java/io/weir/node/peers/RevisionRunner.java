@@ -97,7 +97,7 @@ final class RevisionRunner implements Runner {
         }
     }
 
-    Desired present() {
+    Desired active() {
         return engine.status().desired().orElseThrow();
     }
 
@@ -106,21 +106,21 @@ final class RevisionRunner implements Runner {
     }
 
     Desired read(String text, String name) {
-        return read(text, name, present().settings());
+        return read(text, name, active().settings());
     }
 
     Desired read(String text, String name, Settings own) {
-        return SharedText.read(text, name, own, lists, StoredList.usedBy(present()))
+        return SharedText.read(text, name, own, lists, StoredList.usedBy(active()))
                 .runnable();
     }
 
     private Desired read(Revision revision, Settings own) {
-        return StoredRevisions.read(revision, own, lists, StoredList.usedBy(present()));
+        return StoredRevisions.read(revision, own, lists, StoredList.usedBy(active()));
     }
 
     /** @throws io.weir.config.ConfigException if the file of an allow or deny list has errors */
     ListUpdate readLists(String self) {
-        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
+        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), lists, self);
     }
 
     /** Applies new node-specific settings, and keeps the proxies and shared settings of the running revision. */
@@ -135,7 +135,7 @@ final class RevisionRunner implements Runner {
     @Override
     public Verdict check(Revision revision, boolean isDryRun) {
         try {
-            Desired before = present();
+            Desired before = active();
             Desired desired = read(revision, before.settings());
             // A rollback must work while DNS is down, so check it against the last known addresses, without lookups.
             Optional<String> refusal = files.history().isRollback(revision.header())
@@ -181,7 +181,7 @@ final class RevisionRunner implements Runner {
     @Override
     public Optional<String> run(Revision revision) {
         try {
-            Desired before = present();
+            Desired before = active();
             Desired desired = checked.filter(
                             last -> last.id.equals(revision.id()) && last.own.equals(before.settings()))
                     .map(Checked::desired)

@@ -108,7 +108,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     @Override
     public synchronized Revision read(Optional<String> name) {
         Header header = view.history()
-                .called(name.orElse(view.running()))
+                .find(name.orElse(view.running()))
                 .orElseThrow(() -> refused("there is no revision " + name.orElse("yet") + ": see 'weir history'"));
         return replica.read(header.id())
                 .orElseThrow(() -> refused(
@@ -130,7 +130,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             Optional<Header> head = history.head();
             Optional<String> parent = draft.parent().filter(name -> !name.isEmpty() || head.isPresent());
             if (parent.isPresent()
-                    && (head.isEmpty() || !history.called(parent.get()).equals(head))) {
+                    && (head.isEmpty() || !history.find(parent.get()).equals(head))) {
                 throw refused(
                         draft.name() + " was made from an earlier revision than "
                                 + head.map(Header::number).orElse(0)
@@ -179,7 +179,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     private String summary(Desired next) {
-        List<Change> changes = Changes.between(runner.present(), next);
+        List<Change> changes = Changes.between(runner.active(), next);
         return changes.size() == 1 ? changes.getFirst().line() : Plural.of(changes.size(), "change");
     }
 
@@ -195,7 +195,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             }
             Revision newest = read(head.map(Header::id));
             String note = "revision " + newest.header().number() + " is confirmed";
-            return new Request(newest.text(), runner.present(), note, 0, Purpose.SETTLEMENT);
+            return new Request(newest.text(), runner.active(), note, 0, Purpose.SETTLEMENT);
         });
     }
 
@@ -203,7 +203,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     public Result change(UnaryOperator<Desired> change) {
         return propose(false, () -> {
             requireChangeable();
-            Desired desired = change.apply(runner.present());
+            Desired desired = change.apply(runner.active());
             return new Request(texts.changed(desired), desired, summary(desired), 0, Purpose.CHANGE);
         });
     }
@@ -238,7 +238,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             Request request;
             CompletableFuture<Agreement.Outcome> outcome;
             synchronized (this) {
-                before = runner.present();
+                before = runner.active();
                 request = requestSupplier.get();
                 Revision revision = revision(request);
                 RevisionRunner.requireSendable(revision);
@@ -258,7 +258,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Revision revision(Request request) {
         History history = view.history();
-        Origin origin = new Origin(Author.present(), self, System.currentTimeMillis(), request.note());
+        Origin origin = new Origin(Author.current(), self, System.currentTimeMillis(), request.note());
         List<String> settled = request.purpose() == Purpose.SETTLEMENT
                 ? history.lost().stream().map(Header::id).toList()
                 : List.of();

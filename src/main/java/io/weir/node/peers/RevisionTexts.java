@@ -55,7 +55,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         List<StoredList> lists = used(after, StoredList.in(text, ""));
         String patched = SharedText.changed(
                 StoredList.strip(text),
-                runner.present(),
+                runner.active(),
                 after,
                 candidate -> runner.read(StoredList.attach(candidate, lists), ""));
         return StoredList.attach(patched, lists);
@@ -63,7 +63,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
 
     /** Returns the text of the running revision, with new content for the given allow and deny lists. */
     String withLists(Map<Path, Prefixes> changed) {
-        Map<Path, Prefixes> lists = StoredList.usedBy(runner.present());
+        Map<Path, Prefixes> lists = StoredList.usedBy(runner.active());
         lists.replaceAll(changed::getOrDefault);
         return StoredList.attach(running(), lines(lists.values(), StoredList.in(running(), "")));
     }
@@ -77,7 +77,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     private List<StoredList> lines(Collection<Prefixes> lists, Map<Path, StoredList> stored) {
-        Collection<Prefixes> active = StoredList.usedBy(runner.present()).values();
+        Collection<Prefixes> active = StoredList.usedBy(runner.active()).values();
         return lists.stream()
                 .map(list -> list.file()
                         .map(stored::get)

@@ -172,7 +172,7 @@ public record StoredRevisions(
                 .map(SharedText::of)
                 .orElseGet(() -> SharedText.of(own));
         Origin origin = new Origin(
-                file.map(Path::toString).orElseGet(Author::present),
+                file.map(Path::toString).orElseGet(Author::current),
                 NodeNames.ofThisHost().orElse(""),
                 System.currentTimeMillis(),
                 "the first start");

@@ -160,8 +160,8 @@ public final class StateStore implements AutoCloseable {
         }
         State state = engine.state();
 
-        StoredState decided =
-                StoredState.decisions(state, cluster.map(SharedFacts::lasting).orElse(Map.of()));
+        StoredState decided = StoredState.decisions(
+                state, cluster.map(SharedFacts::persistentFacts).orElse(Map.of()));
         inheritedDrains.retainAll(decided.drains().keySet());
         decided.inherited().addAll(inheritedDrains);
         if (decided.equals(StoredState.empty()) && !decisions.exists()) {

@@ -45,7 +45,7 @@ class HistoryTest {
 
         assertThat(history.lost()).isEmpty();
         assertThat(history.ancestry()).extracting(Header::number).containsExactly(6, 5, 3, 1);
-        assertThat(history.called("3")).contains(chain.get(2));
+        assertThat(history.find("3")).contains(chain.get(2));
     }
 
     @Test

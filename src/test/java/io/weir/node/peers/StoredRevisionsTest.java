@@ -144,11 +144,11 @@ class StoredRevisionsTest {
                         .installer()
                         .orElseThrow()
                         .accept(own);
-                assertThat(StoredList.usedBy(runner.present()).get(list).all()).isEmpty();
+                assertThat(StoredList.usedBy(runner.active()).get(list).all()).isEmpty();
 
                 service.rollback(Optional.empty(), false);
 
-                assertThat(StoredList.usedBy(runner.present()).get(list).all()).containsExactly(STAFF);
+                assertThat(StoredList.usedBy(runner.active()).get(list).all()).containsExactly(STAFF);
             }
         }
     }
