@@ -45,7 +45,7 @@ final class FlowExchange {
     private final Set<NodeId> reconnecting = new TreeSet<>();
 
     private final OrphanedFlows orphans;
-    private final FlowOwners owners;
+    final FlowOwners owners;
     final VipMoves vipMoves;
     private Optional<TableSync> sync = Optional.empty();
     private long syncEnded;
@@ -54,7 +54,6 @@ final class FlowExchange {
     private int streams;
     private long malformed;
     private long otherVersion;
-    private long clock;
 
     /**
      * @param random generates the hash secret and the first stream number. Both must differ after each restart
@@ -65,86 +64,26 @@ final class FlowExchange {
         this.shadows = shadows;
         this.streams = random.nextInt();
         this.index = new OwnFlowIndex(random.nextLong());
-        this.owners = new FlowOwners(
-                own,
-                index,
-                outgoing,
-                incoming,
-                flow -> closed(flow, clock, clock),
-                (peer, flow) -> peer.change(true, flow, clock, clock));
+        this.owners = new FlowOwners(own, shadows, index, outgoing, incoming);
         this.vipMoves = new VipMoves(own, shadows);
         this.sumNanos = sumNanos;
         this.lostSeen = own.lost();
         this.syncEnded = now - SYNC_PAUSE_NANOS;
-        this.clock = now;
-        this.orphans = new OrphanedFlows(
-                self, shadows, owners::heldBy, owner -> incoming(owner).dead(clock));
+        this.orphans = new OrphanedFlows(self, shadows, owners);
         for (NodeId owner : shadows.owners()) {
-            incoming(owner);
+            owners.incoming(owner);
             orphans.absent(owner, now);
         }
     }
 
-    /** Sends a new flow to all peers. {@code at} is the time at which the data path reported it. */
-    void opened(FlowRecord flow, long at, long now) {
-        if (outgoing.isEmpty()) {
-            return;
-        }
-        endDisplaced(flow, at, now);
-        index.opened(flow);
-        for (OutgoingStream peer : outgoing.values()) {
-            peer.change(true, flow, at, now);
-        }
-    }
-
-    /**
-     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
-     * may already have been reported as closed. Then nothing is sent, because the peers would recreate the flow.
-     */
-    void closeFlagsChanged(FlowRecord flow, long at, long now) {
-        if (index.flows().containsAsIs(index.flows().of(flow))) {
-            for (OutgoingStream peer : outgoing.values()) {
-                peer.closeFlagsChanged(flow, at, now);
-            }
-        }
-    }
-
-    void closed(FlowRecord flow, long at, long now) {
-        if (outgoing.isEmpty()) {
-            return;
-        }
-        endDisplaced(flow, at, now);
-        index.closed(flow);
-        for (OutgoingStream peer : outgoing.values()) {
-            peer.change(false, flow, at, now);
-        }
-    }
-
-    /**
-     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow. A
-     * peer that does not support the new flow never receives it, and so needs a close event for the old flow.
-     */
-    private void endDisplaced(FlowRecord flow, long at, long now) {
-        if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
-            FlowKind earlier = index.kindOf(flow);
-            FlowRecord plain = new FlowRecord(
-                    flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), flow.idle());
-            outgoing.values().stream()
-                    .filter(peer ->
-                            peer.holds().covers(earlier) && !peer.holds().covers(flow.kind()))
-                    .forEach(peer -> peer.change(false, plain, at, now));
-        }
-    }
-
     void up(PeerLink link, long now) {
-        clock = now;
         NodeId peer = link.peer();
         reconnecting.add(peer);
         orphans.back(peer);
         OutgoingStream stream = new OutgoingStream(link, index, own.table(), lags, streams, sumNanos, now);
         Optional.ofNullable(outgoing.put(peer, stream)).ifPresent(OutgoingStream::close);
         streams += 1 << 16;
-        incoming(peer).up();
+        owners.incoming(peer).up();
     }
 
     void down(NodeId peer) {
@@ -157,14 +96,12 @@ final class FlowExchange {
     }
 
     void dead(NodeId peer, Collection<NodeId> survivors, long now) {
-        clock = now;
         down(peer);
         orphans.dead(peer, survivors, now);
     }
 
     /** Handles a peer's clean shutdown. Its data path may keep running, so its flows are taken over only later. */
     void left(NodeId peer, long now) {
-        clock = now;
         down(peer);
         orphans.absent(peer, now);
     }
@@ -176,49 +113,35 @@ final class FlowExchange {
     /** Compares checksums with all peers now, to verify the replicas on both sides. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
-        outgoing.keySet().forEach(peer -> incoming(peer).compareNow());
+        outgoing.keySet().forEach(peer -> owners.incoming(peer).compareNow());
     }
 
     void frame(NodeId peer, byte[] bytes, long now) {
-        clock = now;
         if (FlowFrameReader.isOfAnotherVersion(bytes)) {
             otherVersion++; // send no reply, or two incompatible nodes would answer each other forever
             return;
         }
         try {
             switch (FlowFrameReader.read(bytes)) {
-                case FlowFrame.OwnerFrame frame -> incoming(peer).receive(frame, bytes.length, now);
-                case FlowFrame.Answer answer -> outgoing(peer).ifPresent(stream -> stream.receive(answer, now));
+                case FlowFrame.OwnerFrame frame -> owners.incoming(peer).receive(frame, bytes.length, now);
+                case FlowFrame.Answer answer -> owners.outgoing(peer).ifPresent(stream -> stream.receive(answer, now));
             }
         } catch (Frames.MalformedException broken) {
             malformed++;
-            incoming(peer).requestRestart(now);
-            outgoing(peer).ifPresent(stream -> stream.restart(now));
+            owners.incoming(peer).requestRestart(now);
+            owners.outgoing(peer).ifPresent(stream -> stream.restart(now));
         } catch (RuntimeException failed) {
-            incoming(peer).requestRestart(now); // the frame may be half applied, so ask the peer to resend its flows
+            // The frame may be half applied, so ask the peer to resend its flows.
+            owners.incoming(peer).requestRestart(now);
             throw failed;
         }
     }
 
-    private IncomingStream incoming(NodeId peer) {
-        return incoming.computeIfAbsent(
-                peer, _ -> new IncomingStream(peer, shadows, owners, answer -> send(peer, answer), clock));
-    }
-
-    private Optional<OutgoingStream> outgoing(NodeId peer) {
-        return Optional.ofNullable(outgoing.get(peer));
-    }
-
-    private void send(NodeId peer, FlowFrame.Answer answer) {
-        outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
-    }
-
     /** Runs periodic work. Call this after each batch of events and frames, and at the time given by {@link #due}. */
     void tick(long now) {
-        clock = now;
         checkLostEvents(now);
-        boolean complete =
-                outgoing.keySet().stream().allMatch(peer -> incoming(peer).hasAllFlows());
+        boolean complete = outgoing.keySet().stream()
+                .allMatch(peer -> owners.incoming(peer).hasAllFlows());
         incoming.values().forEach(peer -> {
             peer.drop(complete, now);
             peer.tick(now);
@@ -240,7 +163,7 @@ final class FlowExchange {
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
-                outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
+                owners.outgoing(peer).filter(OutgoingStream::isSyncAcknowledged).isPresent())) {
             own.probeIdle();
         }
     }
@@ -300,7 +223,7 @@ final class FlowExchange {
 
     /** Whether this node has replicas of all flows of all connected peers. */
     boolean isInSync() {
-        return outgoing.keySet().stream().allMatch(peer -> incoming(peer).isInSync());
+        return outgoing.keySet().stream().allMatch(peer -> owners.incoming(peer).isInSync());
     }
 
     long progress() {
@@ -311,7 +234,7 @@ final class FlowExchange {
     void close() {
         stopSync();
         index.clear();
-        incoming.values().forEach(peer -> peer.dead(clock));
+        incoming.values().forEach(IncomingStream::dead);
     }
 
     /** Counts the flows that no live peer has acknowledged, and that would be lost if this node failed. */
@@ -324,12 +247,12 @@ final class FlowExchange {
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {
-        return outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unsupportedFlows);
+        return owners.outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unsupportedFlows);
     }
 
     Set<NodeId> incomplete() {
         return outgoing.keySet().stream()
-                .filter(peer -> !incoming(peer).isComplete())
+                .filter(peer -> !owners.incoming(peer).isComplete())
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -343,8 +266,8 @@ final class FlowExchange {
             }
         });
         for (NodeId peer : known) {
-            Optional<OutgoingStream> to = outgoing(peer);
-            IncomingStream from = incoming(peer);
+            Optional<OutgoingStream> to = owners.outgoing(peer);
+            IncomingStream from = owners.incoming(peer);
             ReplicationStatus.Peer status = new ReplicationStatus.Peer(
                     to.isPresent(),
                     to.filter(OutgoingStream::hasSentAll).isPresent(),

@@ -14,14 +14,10 @@ enum FlowFrameType {
     ASK(18),
     AGAIN(19);
 
-    private final int number;
+    final byte number;
 
     FlowFrameType(int number) {
-        this.number = number;
-    }
-
-    byte number() {
-        return (byte) number;
+        this.number = (byte) number;
     }
 
     static FlowFrameType ofNumber(int number) {

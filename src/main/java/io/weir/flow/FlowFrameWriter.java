@@ -72,7 +72,7 @@ final class FlowFrameWriter {
     static ByteBuffer header(FlowFrameType type, FlowFrame.Head head, int body) {
         return ByteBuffer.allocate(HEAD + body)
                 .put(VERSION)
-                .put(type.number())
+                .put(type.number)
                 .putInt(head.stream())
                 .putInt(head.number())
                 .putInt(head.millis());

@@ -4,36 +4,94 @@ import io.weir.model.NodeId;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
-/**
- * Tracks which nodes, including this one, forward each flow.
- *
- * @param givenUp called when a peer takes over one of this node's flows
- * @param sendOpened tells a peer that a flow is open on this node
- */
+/** Tracks which nodes forward each flow, and reports the events of this node's own flows to the peers. */
 record FlowOwners(
         OwnFlows own,
+        Shadows shadows,
         OwnFlowIndex index,
         Map<NodeId, OutgoingStream> outgoing,
-        Map<NodeId, IncomingStream> incoming,
-        Consumer<FlowRecord> givenUp,
-        BiConsumer<OutgoingStream, FlowRecord> sendOpened) {
+        Map<NodeId, IncomingStream> incoming) {
+
+    /** Returns the stream from a peer, and creates it if there is none. */
+    IncomingStream incoming(NodeId peer) {
+        return incoming.computeIfAbsent(peer, _ -> new IncomingStream(peer, this, answer -> send(peer, answer)));
+    }
+
+    Optional<OutgoingStream> outgoing(NodeId peer) {
+        return Optional.ofNullable(outgoing.get(peer));
+    }
+
+    private void send(NodeId peer, FlowFrame.Answer answer) {
+        outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
+    }
+
+    /** Sends a new flow to all peers. {@code at} is the time at which the data path reported it. */
+    void opened(FlowRecord flow, long at, long now) {
+        if (outgoing.isEmpty()) {
+            return;
+        }
+        endDisplaced(flow, at, now);
+        index.opened(flow);
+        for (OutgoingStream peer : outgoing.values()) {
+            peer.change(true, flow, at, now);
+        }
+    }
+
+    /**
+     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
+     * may already have been reported as closed. Then nothing is sent, because the peers would recreate the flow.
+     */
+    void closeFlagsChanged(FlowRecord flow, long at, long now) {
+        if (index.flows().containsAsIs(index.flows().of(flow))) {
+            for (OutgoingStream peer : outgoing.values()) {
+                if (peer.link.readsCloseFlags()) {
+                    peer.change(true, flow, at, now);
+                }
+            }
+        }
+    }
+
+    void closed(FlowRecord flow, long at, long now) {
+        if (outgoing.isEmpty()) {
+            return;
+        }
+        endDisplaced(flow, at, now);
+        index.closed(flow);
+        for (OutgoingStream peer : outgoing.values()) {
+            peer.change(false, flow, at, now);
+        }
+    }
+
+    /**
+     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow. A
+     * peer that does not support the new flow never receives it, and so needs a close event for the old flow.
+     */
+    private void endDisplaced(FlowRecord flow, long at, long now) {
+        if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
+            FlowKind earlier = index.kindOf(flow);
+            FlowRecord plain = new FlowRecord(
+                    flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), flow.idle());
+            outgoing.values().stream()
+                    .filter(peer -> peer.link.holds().covers(earlier)
+                            && !peer.link.holds().covers(flow.kind()))
+                    .forEach(peer -> peer.change(false, plain, at, now));
+        }
+    }
 
     boolean isOwn(FlowRecord flow) {
         return index.contains(flow);
     }
 
     /** Returns the newest {@link FlowKind} that a peer supports. A disconnected peer is assumed to support all. */
-    FlowKind heldBy(NodeId peer) {
+    FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
-        return stream == null ? FlowKind.NEWEST : stream.holds();
+        return stream == null ? FlowKind.NEWEST : stream.link.holds();
     }
 
     /** Whether the peer supports the features that this flow uses on this node, such as source NAT. */
     boolean canHold(NodeId peer, FlowRecord flow) {
-        return heldBy(peer).covers(index.kindOf(flow));
+        return newestKindOf(peer).covers(index.kindOf(flow));
     }
 
     /** Returns the flow's hash bucket on this node. Buckets differ between nodes, as each has its own hash key. */
@@ -42,21 +100,19 @@ record FlowOwners(
     }
 
     /** Reports this node's own flow as closed, because a peer has taken the flow over. */
-    void giveUp(FlowRecord flow) {
+    void giveUp(FlowRecord flow, long now) {
         if (index.contains(flow)) {
-            givenUp.accept(flow);
+            closed(flow, now, now);
         }
     }
 
     /** Resends a flow that the peer has reported as closed, but that this node still forwards. */
-    void resend(NodeId peer, FlowRecord flow) {
-        Optional.ofNullable(outgoing.get(peer))
-                .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));
+    void resend(NodeId peer, FlowRecord flow, long now) {
+        outgoing(peer).ifPresent(stream -> own.find(flow).ifPresent(found -> stream.change(true, found, now, now)));
     }
 
-    /** Schedules this node's flows in these hash buckets to be sent to a peer again. */
     void resend(NodeId peer, BitSet buckets) {
-        Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.resend(buckets));
+        outgoing(peer).ifPresent(stream -> stream.resend(buckets));
     }
 
     /** Finds a peer other than {@code owner} that has reported exactly this flow, with the same target. */

@@ -3,6 +3,7 @@ package io.weir.flow;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -31,8 +32,6 @@ final class IncomingStream {
     private static final long ASK_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long RESTART_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
-    private final NodeId owner;
-    private final FlowOwners owners;
     private final ReplicatedFlows flows;
     private final Consumer<FlowFrame.Answer> answers;
 
@@ -43,7 +42,7 @@ final class IncomingStream {
     private TransitDelay delay = new TransitDelay();
     private long askedAt;
     private boolean asking;
-    private long lostAt;
+    private OptionalLong restartRequestedAt = OptionalLong.empty();
 
     // Statistics that ReplicationStatus reports.
     long bytesReceived;
@@ -53,12 +52,9 @@ final class IncomingStream {
     /** Counts the frames of the initial sync, and the HELLO frames that the peer repeats while it prepares the sync. */
     long progress;
 
-    IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
-        this.owner = owner;
-        this.owners = owners;
-        this.flows = new ReplicatedFlows(owner, shadows, owners);
+    IncomingStream(NodeId owner, FlowOwners owners, Consumer<FlowFrame.Answer> answers) {
+        this.flows = new ReplicatedFlows(owner, owners);
         this.answers = answers;
-        this.lostAt = now - RESTART_RETRY_NANOS;
     }
 
     ReplicatedFlows flows() {
@@ -83,10 +79,10 @@ final class IncomingStream {
         }
     }
 
-    void dead(long now) {
+    void dead() {
         flows.dead();
         reset(State.LOST);
-        lostAt = now - RESTART_RETRY_NANOS;
+        restartRequestedAt = OptionalLong.empty();
     }
 
     private void reset(State next) {
@@ -171,7 +167,6 @@ final class IncomingStream {
         answers.accept(new FlowFrame.Ack(stream, applied));
     }
 
-    /** Handles a peer that has disabled replication: deletes its replicas, and marks the stream as in sync. */
     private void onSilence() {
         if (state != State.SILENT) {
             flows.sharingStopped();
@@ -221,14 +216,14 @@ final class IncomingStream {
         restarts++;
         state = State.LOST;
         checksumMatches = false;
-        lostAt = now - RESTART_RETRY_NANOS;
+        restartRequestedAt = OptionalLong.empty();
         sendRestartRequest(stream, now);
     }
 
     /** Asks the peer to start a new stream. At most one request is sent per second. */
     private void sendRestartRequest(int lostStream, long now) {
-        if (now - lostAt >= RESTART_RETRY_NANOS) {
-            lostAt = now;
+        if (restartRequestedAt.isEmpty() || now - restartRequestedAt.getAsLong() >= RESTART_RETRY_NANOS) {
+            restartRequestedAt = OptionalLong.of(now);
             answers.accept(new FlowFrame.Again(lostStream));
         }
     }
@@ -242,8 +237,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            // Resend the flows that both this node and the peer claim to own, so that the peer sees the conflict.
-            owners.resend(owner, flows.requests().settle(now));
+            flows.resendContested(now);
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

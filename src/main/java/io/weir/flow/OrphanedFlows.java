@@ -7,8 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -32,8 +30,7 @@ final class OrphanedFlows {
 
     private final NodeId self;
     private final Shadows shadows;
-    private final Function<NodeId, FlowKind> newestKindOf;
-    private final Consumer<NodeId> beforeTakeover;
+    private final FlowOwners owners;
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
     /**
@@ -42,16 +39,10 @@ final class OrphanedFlows {
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
-    /**
-     * @param newestKindOf returns the newest {@link FlowKind} that a given peer's version of Weir supports
-     * @param beforeTakeover called with a node's id just before this node starts to take over its flows
-     */
-    OrphanedFlows(
-            NodeId self, Shadows shadows, Function<NodeId, FlowKind> newestKindOf, Consumer<NodeId> beforeTakeover) {
+    OrphanedFlows(NodeId self, Shadows shadows, FlowOwners owners) {
         this.self = self;
         this.shadows = shadows;
-        this.newestKindOf = newestKindOf;
-        this.beforeTakeover = beforeTakeover;
+        this.owners = owners;
     }
 
     /** Marks a peer as absent. Its flows are taken over only after a delay, because the peer may return. */
@@ -71,7 +62,7 @@ final class OrphanedFlows {
     }
 
     private void share(NodeId owner, Collection<NodeId> survivors, long now) {
-        beforeTakeover.accept(owner);
+        owners.incoming(owner).dead();
         absentees.put(owner, new Absentee(true, TRIES, now + ABSENCE_NANOS));
         claim(owner, survivors);
     }
@@ -88,7 +79,11 @@ final class OrphanedFlows {
                 continue;
             }
             if (absentee.shared()) {
-                claimAll(owner, absentee, now);
+                claim(owner, _ -> true);
+                absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
+                if (absentee.tries() == 1) {
+                    shadows.forget(owner); // the flow table was full at every attempt, so discard the replicas
+                }
             } else {
                 share(owner, peers, now);
             }
@@ -98,18 +93,10 @@ final class OrphanedFlows {
         }
     }
 
-    private void claimAll(NodeId owner, Absentee absentee, long now) {
-        claim(owner, _ -> true);
-        absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
-        if (absentee.tries() == 1) {
-            shadows.forget(owner); // the flow table was full at every attempt, so discard the replicas
-        }
-    }
-
     private void claim(NodeId owner, Collection<NodeId> survivors) {
         Map<FlowKind, List<NodeId>> candidates = new EnumMap<>(FlowKind.class);
         for (FlowKind kind : FlowKind.values()) {
-            Predicate<NodeId> supportsKind = peer -> newestKindOf.apply(peer).covers(kind);
+            Predicate<NodeId> supportsKind = peer -> owners.newestKindOf(peer).covers(kind);
             candidates.put(kind, survivors.stream().filter(supportsKind).toList());
         }
         claim(owner, flow -> isOwnShare(flow, candidates.getOrDefault(flow.kind(), List.of())));

@@ -61,7 +61,6 @@ final class OutgoingStream {
     /** Frames that the link has not accepted yet. */
     private final Deque<byte[]> queue = new ArrayDeque<>();
 
-    /** Frames that the peer has not acknowledged yet. */
     private final Deque<Sent> inFlight = new ArrayDeque<>();
 
     /** The sequence number of the frame that ended the initial sync. */
@@ -100,10 +99,6 @@ final class OutgoingStream {
         sendHello(now);
     }
 
-    FlowKind holds() {
-        return link.holds();
-    }
-
     /** Whether all flows have been sent; some may not be acknowledged yet. */
     boolean hasSentAll() {
         return state == State.LIVE || state == State.REPAIRING;
@@ -114,7 +109,6 @@ final class OutgoingStream {
         return hasSentAll() && (inFlight.isEmpty() || inFlight.getFirst().number() - syncEnd > 0);
     }
 
-    /** Returns the number of flows that are withheld from the peer because its Weir version does not support them. */
     long unsupportedFlows() {
         return own.hidden();
     }
@@ -135,13 +129,6 @@ final class OutgoingStream {
         if (add(open, waited < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
             batchEvents++;
-        }
-    }
-
-    /** Sends the new FIN and RST flags of a flow, if the peer's version supports them. */
-    void closeFlagsChanged(FlowRecord flow, long at, long now) {
-        if (link.readsCloseFlags()) {
-            change(true, flow, at, now);
         }
     }
 

@@ -79,9 +79,9 @@ final class ReplicatedFlows {
     long kept; // this node forwards the flow itself
     long unknown; // the flow's target is not configured on this node
 
-    ReplicatedFlows(NodeId owner, Shadows shadows, FlowOwners owners) {
+    ReplicatedFlows(NodeId owner, FlowOwners owners) {
         this.owner = owner;
-        this.shadows = shadows;
+        this.shadows = owners.shadows();
         this.owners = owners;
         this.hasOldShadows = shadows.count(owner) > 0;
     }
@@ -191,8 +191,9 @@ final class ReplicatedFlows {
         return requests.lacksFlows() || flows.hasFlagged();
     }
 
-    BucketRequests requests() {
-        return requests;
+    /** Resends the flows that both this node and the peer claim to own, so that the peer sees the conflict. */
+    void resendContested(long now) {
+        owners.resend(owner, requests.settle(now));
     }
 
     /** Returns the hash buckets whose flows should be requested from the peer now. */
@@ -286,7 +287,7 @@ final class ReplicatedFlows {
             }
         }
         if (!closed.isEmpty()) {
-            close(closed);
+            close(closed, now);
         }
         if (!open.isEmpty()) {
             put(open, contested, now);
@@ -317,7 +318,7 @@ final class ReplicatedFlows {
         return flow.olderBy(delayMillis, isOwn ? delayMillis + MARGIN.toMillis() : delayMillis);
     }
 
-    private void close(List<FlowRecord> closed) {
+    private void close(List<FlowRecord> closed, long now) {
         List<FlowRecord> gone = new ArrayList<>();
         Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
         for (FlowRecord flow : closed) {
@@ -326,7 +327,7 @@ final class ReplicatedFlows {
             if (owners.isOwn(flow)) {
                 gone.add(flow);
                 if (!flow.closeFlags().isDeleted()) {
-                    owners.resend(owner, flow);
+                    owners.resend(owner, flow, now);
                 }
             } else if (other.isPresent()) {
                 others.computeIfAbsent(other.get(), _ -> new ArrayList<>()).add(flow);
@@ -361,7 +362,7 @@ final class ReplicatedFlows {
         if (!contested.isEmpty()) {
             Set<FlowRecord> stillOwn = new HashSet<>(result.kept());
             stillOwn.addAll(result.refused());
-            contested.stream().filter(flow -> !stillOwn.contains(flow)).forEach(owners::giveUp);
+            contested.stream().filter(flow -> !stillOwn.contains(flow)).forEach(flow -> owners.giveUp(flow, now));
         }
     }
 }

@@ -79,17 +79,17 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void opened(FlowRecord flow, long at) {
-        event(now -> exchange.opened(flow, at, now));
+        event(now -> exchange.owners.opened(flow, at, now));
     }
 
     @Override
     public void closeFlagsChanged(FlowRecord flow, long at) {
-        event(now -> exchange.closeFlagsChanged(flow, at, now));
+        event(now -> exchange.owners.closeFlagsChanged(flow, at, now));
     }
 
     @Override
     public void closed(FlowRecord flow, long at) {
-        event(now -> exchange.closed(flow, at, now));
+        event(now -> exchange.owners.closed(flow, at, now));
     }
 
     private void event(LongConsumer event) {
@@ -172,13 +172,11 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     @Override
     public void frame(NodeId peer, byte[] frame) {
         LongConsumer arrival = now -> exchange.frame(peer, frame, now);
-        try {
+        Interrupts.await(() -> {
             while (!closed && !frames.offer(arrival, 100, TimeUnit.MILLISECONDS)) {
                 wake();
             }
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt(); // the link's reader thread is being stopped
-        }
+        });
         wake();
     }
 

@@ -61,7 +61,6 @@ final class TableSync implements AutoCloseable {
         return peers.isEmpty();
     }
 
-    /** Whether every peer's send window has space for the next batch of flows. */
     boolean canStep() {
         return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasRoom());
     }

@@ -77,7 +77,7 @@ class CloseFlagsTest {
         nodes.carry(owner, 1);
         FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);
-        owner.exchange.closeFlagsChanged(late, nodes.now(), nodes.now());
+        owner.exchange.owners.closeFlagsChanged(late, nodes.now(), nodes.now());
         nodes.run(MOMENT);
         assertThat(peer.tables.shadows).isEmpty();
     }

@@ -133,7 +133,7 @@ class FlowFrameTest {
     void a_listener_index_out_of_range_is_refused() {
         byte[] none = ByteBuffer.allocate(FlowFrameWriter.HEAD + 6)
                 .put(FlowFrameWriter.VERSION)
-                .put(FlowFrameType.CHANGES.number())
+                .put(FlowFrameType.CHANGES.number)
                 .putShort(FlowFrameWriter.HEAD + 4, (short) 1)
                 .array();
 

@@ -61,9 +61,9 @@ final class FlowNode implements Process {
         while (!machine.events.isEmpty()) {
             Machine.Event event = machine.events.remove();
             if (event.open()) {
-                exchange.opened(event.flow(), now(), now());
+                exchange.owners.opened(event.flow(), now(), now());
             } else {
-                exchange.closed(event.flow(), now(), now());
+                exchange.owners.closed(event.flow(), now(), now());
             }
         }
         int turns = 0;

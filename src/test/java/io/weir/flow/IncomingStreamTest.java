@@ -21,10 +21,8 @@ class IncomingStreamTest {
     private final List<FlowFrame.Answer> answers = new ArrayList<>();
     private final IncomingStream stream = new IncomingStream(
             new NodeId("lb-1"),
-            counting(tables),
-            new FlowOwners(tables, new OwnFlowIndex(SECRET), Map.of(), Map.of(), _ -> {}, (_, _) -> {}),
-            answers::add,
-            0);
+            new FlowOwners(tables, counting(tables), new OwnFlowIndex(SECRET), Map.of(), Map.of()),
+            answers::add);
     private int number;
 
     private Shadows counting(Shadows shadows) {
@@ -90,7 +88,7 @@ class IncomingStreamTest {
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);
 
-        stream.dead(0);
+        stream.dead();
         assertThat(stream.isInSync()).isFalse();
     }
 

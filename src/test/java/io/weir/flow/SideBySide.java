@@ -66,9 +66,9 @@ final class SideBySide {
             FlowExchange of = exchange;
             tables.onEvent((open, flow) -> {
                 if (open) {
-                    of.opened(flow, now, now);
+                    of.owners.opened(flow, now, now);
                 } else {
-                    of.closed(flow, now, now);
+                    of.owners.closed(flow, now, now);
                 }
             });
         }
@@ -91,7 +91,8 @@ final class SideBySide {
 
         void setCloseFlags(int number, CloseFlags flags) {
             tables.closeFlags.put(key(number), flags);
-            exchange.closeFlagsChanged(tables.find(Flows.numbered(number)).orElseThrow(), now, now);
+            exchange.owners.closeFlagsChanged(
+                    tables.find(Flows.numbered(number)).orElseThrow(), now, now);
         }
 
         void close(int number) {

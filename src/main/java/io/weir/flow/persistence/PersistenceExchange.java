@@ -78,7 +78,6 @@ public final class PersistenceExchange {
         flush();
     }
 
-    /** Sends the next few queued frames to each peer. */
     public void flush() {
         for (Peer peer : peers.values()) {
             Deque<byte[]> frames = peer.waiting;
