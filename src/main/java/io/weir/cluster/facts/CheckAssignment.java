@@ -45,8 +45,8 @@ final class CheckAssignment {
     }
 
     /** Sets how many nodes check each target. Returns whether the configuration hash ({@link #fingerprint}) changed. */
-    boolean setCheckers(OptionalInt other) {
-        checkers = other;
+    boolean setCheckers(OptionalInt count) {
+        checkers = count;
         return updateFingerprint();
     }
 

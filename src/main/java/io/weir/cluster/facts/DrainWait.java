@@ -173,7 +173,6 @@ public final class DrainWait {
         }
     }
 
-    /** Stores and returns this node's count for a target. Returns empty if the target has no drain. */
     private Optional<Count> setOwnCount(ProxyTarget target, long connections) {
         Counts counts = targets.get(target);
         if (counts == null) {

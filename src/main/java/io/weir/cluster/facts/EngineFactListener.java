@@ -50,7 +50,7 @@ public record EngineFactListener(
     }
 
     @Override
-    public void recheck(Set<ProxyTarget> targets) {
+    public void checkAnew(Set<ProxyTarget> targets) {
         checks.get().checkAnew(targets);
     }
 

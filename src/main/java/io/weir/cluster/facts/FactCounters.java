@@ -13,7 +13,6 @@ final class FactCounters {
     long exchanges;
     long agreed;
     long ahead;
-    private long noRoom;
     private long malformed;
     private long otherVersion;
 
@@ -34,13 +33,7 @@ final class FactCounters {
         return true;
     }
 
-    /** Increments the "store full" counter if the outcome is NO_ROOM. Returns the outcome unchanged. */
-    FactStore.Outcome count(FactStore.Outcome outcome) {
-        noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
-        return outcome;
-    }
-
-    FactCounts counts(long known) {
+    FactCounts counts(long known, long noRoom) {
         return new FactCounts(
                 known, sent, received, changed, exchanges, agreed, ahead, malformed, otherVersion, noRoom, 0);
     }

@@ -18,9 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Synchronizes facts (the health, circuit and drain state of targets) between all nodes. Facts about targets that are
@@ -31,10 +33,8 @@ public final class FactExchange {
     /** The minimum delay between re-enabling health sharing and resending failed check results to the peers. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
-    private final NodeId self;
-    private final SharedKinds shared;
     private final long interval;
-    private final FactSender sender;
+    private final RandomGenerator random;
     private final FactListener listener;
     private final FactStore store;
     private final LocalDecisions local;
@@ -43,6 +43,7 @@ public final class FactExchange {
     private final HealthConflicts conflicts;
     private final FactPeers peers;
     private final FactCounters counters = new FactCounters();
+    private Set<Kind> shared;
     private long nextExchange;
 
     /** When to resend the results of failed health checks to the peers. Set when health sharing is re-enabled. */
@@ -57,18 +58,23 @@ public final class FactExchange {
             FactListener listener,
             RandomGenerator random,
             ClockReading start) {
-        this.self = self;
-        this.shared = new SharedKinds(sync);
+        this.shared = sharedKinds(sync);
         this.interval = interval.toMillis();
         this.listener = listener;
-        this.peers = new FactPeers(start.now());
+        this.random = random;
         this.store = new FactStore(interval);
+        this.peers = new FactPeers(network, store, counters, this::digest);
         this.local = new LocalDecisions(self);
-        this.trust = new HealthTrust(self, shared, peers, store, local, listener);
-        this.sender = new FactSender(network, random, peers, store, shared, trust.assignment, counters);
+        this.trust = new HealthTrust(sync, peers, store, local, listener);
         this.conflicts = new HealthConflicts(store, local, trust);
-        this.drains = new DrainWait(shared.contains(Kind.DRAIN), sync.conntrack(), network, listener);
+        this.drains = new DrainWait(sync.drain(), sync.conntrack(), network, listener);
         this.nextExchange = start.now() + random.nextLong(this.interval);
+        peers.start(start.now());
+    }
+
+    private FactFrame.Digest digest(long now) {
+        long checks = trust.assignment.fingerprint();
+        return new FactFrame.Digest(store.digest(), shared, checks, store.unconfirmed(now));
     }
 
     /**
@@ -80,7 +86,7 @@ public final class FactExchange {
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
-        Map<FactKey, SharedFact> facts = CurrentDecisions.asOldestFacts(conditions, self);
+        Map<FactKey, SharedFact> facts = CurrentDecisions.asOldestFacts(conditions, local.self);
         facts.putAll(stored);
         facts.keySet().removeIf(key -> !shared.contains(key.kind()));
         store.configured(facts.keySet().stream().map(FactKey::target).collect(Collectors.toSet()), clock.now());
@@ -116,7 +122,7 @@ public final class FactExchange {
             FactKey key = new FactKey(decision.target(), decision.kind());
             if (shared.contains(key.kind())) {
                 local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wall())
-                        .filter(fact -> trust.mayShare(decision) && put(key, fact, clock))
+                        .filter(fact -> trust.mayShare(decision) && tryPut(key, fact, clock))
                         .ifPresent(_ -> keys.add(key));
                 store.get(key).ifPresent(fact -> current.put(key, fact));
             }
@@ -135,14 +141,13 @@ public final class FactExchange {
             FactKey key = new FactKey(target, Kind.FORCED);
             facts.put(key, local.stampForced(healthy, store.get(key), clock.wall()));
         });
-        facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
+        facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
         learned(facts); // also tell the local engine, whose queue may still hold older overrides
     }
 
-    /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
-    private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
-        return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
+    private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
+        return store.put(key, fact, 0, clock.now()) != FactStore.Outcome.NO_ROOM;
     }
 
     /**
@@ -155,7 +160,7 @@ public final class FactExchange {
         if (!shared.contains(key.kind())) {
             return false;
         }
-        boolean stored = put(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
+        boolean stored = tryPut(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
         if (stored) {
             publish(Set.of(key), clock);
             learned(Map.of(key, store.get(key).orElseThrow()));
@@ -165,7 +170,7 @@ public final class FactExchange {
 
     private void publish(Set<FactKey> keys, ClockReading clock) {
         keys.forEach(key -> follow(key, store.get(key).orElseThrow()));
-        sender.spread(keys, clock);
+        peers.spread(keys, clock.now());
     }
 
     public DrainWait drains() {
@@ -178,23 +183,23 @@ public final class FactExchange {
 
     /**
      * Sets which kinds of target state (health, circuits, drains) are shared. If a kind is shared, this node sends its
-     * own state and applies the peers' state. Otherwise it ignores the peers' state.
+     * own state and applies the peers' state. Otherwise it discards the peers' state, and the peers stop using this
+     * node's check results or waiting for its connections.
      *
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
     public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
-        Set<Kind> removed = shared.kinds();
-        shared.update(sync);
-        Set<Kind> added = shared.kinds();
-        added.removeAll(removed);
-        removed.removeIf(shared::contains);
-        boolean checksChanged = trust.assignment.setCheckers(sync.checkers());
-        if (!added.isEmpty() || !removed.isEmpty()) {
+        Set<Kind> before = shared;
+        shared = sharedKinds(sync);
+        Set<Kind> added = kinds(kind -> shared.contains(kind) && !before.contains(kind));
+        Set<Kind> removed = kinds(kind -> before.contains(kind) && !shared.contains(kind));
+        boolean checksChanged = trust.configure(sync);
+        if (!shared.equals(before)) {
             if (!removed.isEmpty()) {
                 listener.unshared(removed);
             }
             if (removed.contains(Kind.HEALTH)) {
-                trust.stopSharing(self);
+                trust.stopSharing();
             }
             drains.share(sync.drain());
             exchangeWithAll(clock);
@@ -213,10 +218,21 @@ public final class FactExchange {
         }
     }
 
+    private static Set<Kind> sharedKinds(Sync sync) {
+        return kinds(kind -> switch (kind) {
+            case HEALTH, FORCED -> sync.health();
+            case CIRCUIT -> sync.circuitBreaker();
+            case DRAIN -> sync.drain();
+        });
+    }
+
+    private static Set<Kind> kinds(Predicate<Kind> which) {
+        return Stream.of(Kind.values()).filter(which).collect(Collectors.toSet());
+    }
+
     private void sendChecks(boolean checksChanged, ClockReading clock) {
         if (checksChanged) {
-            peers.resetInformed();
-            sender.askAll(clock);
+            peers.announceChecks(clock.now());
         }
         reportHealthy(clock);
     }
@@ -235,36 +251,33 @@ public final class FactExchange {
     public void up(NodeId id, ClockReading clock) {
         peers.up(id);
         trust.forget(id);
-        sender.ask(id, clock);
+        peers.ask(id, clock.now());
         drains.up(id);
     }
 
     /** Removes a dead peer. Its health reports are no longer trusted, and other nodes may take over its flows. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
-        gone(id);
+        peers.gone(id);
+        trust.gone(id);
     }
 
     /** Removes a peer that shut down cleanly. Other nodes take over its connections unless it comes back soon. */
     public void left(NodeId id, ClockReading clock) {
         drains.left(id, clock.now());
-        gone(id);
-    }
-
-    private void gone(NodeId id) {
         peers.gone(id);
         trust.gone(id);
     }
 
     /** Runs the periodic work. Call this several times a second. */
     public void tick(ClockReading clock) {
-        sender.askSilent(clock);
+        peers.askSilent(clock.now());
         drains.tick(clock.now());
-        conflicts.tick(clock.now()).ifPresent(sender::toAll);
+        conflicts.tick(clock.now()).ifPresent(peers::toAll);
         if (clock.now() >= nextExchange) {
             nextExchange = clock.now() + interval;
             store.sweep(clock.now());
-            sender.askAny(clock);
+            peers.askAny(random, clock.now());
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
             // Resend all state to the engine, which may have missed updates during a configuration change.
             learned(store.configuredFacts(_ -> true));
@@ -281,12 +294,11 @@ public final class FactExchange {
     }
 
     public void exchangeWithAll(ClockReading clock) {
-        peers.resetSynced();
-        sender.askAll(clock);
+        peers.resynchronize(clock.now());
     }
 
     public Set<NodeId> peers() {
-        return new TreeSet<>(peers.all());
+        return peers.all();
     }
 
     /** Handles received gossip. Returns false if the frame is malformed. */
@@ -313,13 +325,10 @@ public final class FactExchange {
             case FactFrame.Digest digest -> {
                 drains.shares(from, digest.kinds().contains(Kind.DRAIN));
                 trust.peerReported(from, digest.checks(), digest.kinds().contains(Kind.HEALTH));
-                sender.answer(from, digest, clock);
+                peers.answer(from, digest, clock.now());
             }
-            case FactFrame.Wanted wanted -> sender.answer(from, wanted, clock);
-            case FactFrame.Done done -> {
-                peers.answered(from, done.checks() == trust.assignment.fingerprint());
-                counters.agreed++;
-            }
+            case FactFrame.Wanted wanted -> peers.answer(from, wanted, clock.now());
+            case FactFrame.Done done -> peers.answered(from, done.checks() == trust.assignment.fingerprint());
             case FactFrame.Results results -> conflicts.received(from, results.all(), clock.now());
             case FactFrame.Counts counts -> drains.received(from, counts.counts());
         }
@@ -331,8 +340,7 @@ public final class FactExchange {
             counters.received++;
             counters.ahead += HybridClock.isAhead(aged.fact().at(), clock.wall()) ? 1 : 0;
             local.advanceClock(aged.fact().at(), clock.wall());
-            if (counters.count(store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now()))
-                    == FactStore.Outcome.CHANGED) {
+            if (store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now()) == FactStore.Outcome.CHANGED) {
                 SharedFact fact = store.get(aged.key()).orElseThrow();
                 changed.put(aged.key(), fact);
                 follow(aged.key(), fact);
@@ -387,6 +395,6 @@ public final class FactExchange {
     }
 
     public FactCounts counts() {
-        return counters.counts(store.size());
+        return counters.counts(store.size(), store.noRoom);
     }
 }

@@ -70,7 +70,6 @@ sealed interface FactFrame {
     /** Reports those of the sender's health check results that contradict the cluster-wide health status. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
-    /** Reports how many connections the sending node still has to each drained target. */
     record Counts(List<Count> counts) implements FactFrame {}
 
     /** The number of connections to a drained target. {@code drain} identifies the drain by its start time. */

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** Receives the target state that {@link FactExchange} has synchronized with the peers. No method may block. */
-public interface FactListener {
+public interface FactListener extends LocalChecks {
 
     /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
     void learned(Map<FactKey, SharedFact> facts);
@@ -20,12 +20,6 @@ public interface FactListener {
     /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections);
 
-    /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
-    void recheck(Set<ProxyTarget> targets);
-
     /** Reports that these kinds of state are no longer shared, so that the received state should be discarded. */
     void unshared(Set<Kind> kinds);
-
-    /** Reports which peers health-check each target in place of this node. Replaces the previous report. */
-    void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -1,20 +1,34 @@
 package io.weir.cluster.facts;
 
+import io.weir.cluster.facts.FactFrame.AgedFact;
 import io.weir.model.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.function.LongFunction;
+import java.util.random.RandomGenerator;
 
-/** Tracks the progress of the synchronization with each live peer. */
+/**
+ * Sends target state to the live peers, and tracks how far each peer is synchronized. Changes made on this node are
+ * both gossiped and sent directly to each peer. Nodes detect lost messages by comparing hashes of their state.
+ */
 final class FactPeers {
 
     /** A starting node that finds no peer reports itself as ready after this time. */
     private static final long ALONE_MS = 3_000;
+
+    /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
+    private static final int GOSSIP_BYTES = 8_000;
+
+    /** With more peers than this, changes spread only by gossip. Sending them directly to each peer costs too much. */
+    private static final int DIRECT_SEND_LIMIT = 16;
+
+    /** The retry interval for a synchronization request that a peer has not answered. */
+    private static final long RETRY_MS = 1_000;
 
     private static final class Peer {
         private boolean synced; // this node has fetched the peer's target state
@@ -22,12 +36,20 @@ final class FactPeers {
         private long askedAt;
     }
 
+    private final FactNetwork network;
+    private final FactStore store;
+    private final FactCounters counters;
+    private final LongFunction<FactFrame.Digest> digestAt;
     private final Map<NodeId, Peer> peers = new TreeMap<>();
     private long startedAt;
     private boolean ready;
 
-    FactPeers(long now) {
-        startedAt = now;
+    /** @param digestAt creates this node's synchronization request for the given time */
+    FactPeers(FactNetwork network, FactStore store, FactCounters counters, LongFunction<FactFrame.Digest> digestAt) {
+        this.network = network;
+        this.store = store;
+        this.counters = counters;
+        this.digestAt = digestAt;
     }
 
     void start(long now) {
@@ -54,42 +76,86 @@ final class FactPeers {
         return peers.containsKey(id);
     }
 
-    List<NodeId> all() {
-        return List.copyOf(peers.keySet());
-    }
-
-    void asked(NodeId id, long now) {
-        Optional.ofNullable(peers.get(id)).ifPresent(peer -> peer.askedAt = now);
+    Set<NodeId> all() {
+        return new TreeSet<>(peers.keySet());
     }
 
     void answered(NodeId id, boolean isInformed) {
-        Optional.ofNullable(peers.get(id)).ifPresent(peer -> {
-            peer.synced = true;
-            peer.informed |= isInformed;
-        });
-    }
-
-    void resetSynced() {
-        peers.values().forEach(peer -> peer.synced = false);
-    }
-
-    void resetInformed() {
-        peers.values().forEach(peer -> peer.informed = false);
-    }
-
-    /** Returns the peers that have not answered a synchronization request within the timeout. */
-    Set<NodeId> silent(long now, long timeoutMs) {
-        return matching(peer -> !(peer.synced && peer.informed) && now - peer.askedAt >= timeoutMs);
+        peer(id).synced = true;
+        peer(id).informed |= isInformed;
+        counters.agreed++;
     }
 
     Set<NodeId> unsynced() {
-        return matching(peer -> !peer.synced);
+        Set<NodeId> unsynced = all();
+        unsynced.removeIf(id -> peer(id).synced);
+        return unsynced;
     }
 
-    private Set<NodeId> matching(Predicate<Peer> which) {
-        return peers.entrySet().stream()
-                .filter(peer -> which.test(peer.getValue()))
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toCollection(TreeSet::new));
+    private Peer peer(NodeId id) {
+        return Objects.requireNonNull(peers.get(id));
+    }
+
+    void spread(Set<FactKey> keys, long now) {
+        List<AgedFact> facts = keys.stream().map(key -> store.aged(key, now)).toList();
+        counters.sent += facts.size();
+        for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
+            network.gossip(frame);
+            if (peers.size() <= DIRECT_SEND_LIMIT) {
+                toAll(frame);
+            }
+        }
+    }
+
+    void toAll(byte[] frame) {
+        all().forEach(peer -> network.send(peer, frame));
+    }
+
+    void resynchronize(long now) {
+        peers.values().forEach(peer -> peer.synced = false);
+        all().forEach(peer -> ask(peer, now));
+    }
+
+    /** Tells all peers that this node's health check configuration has changed. */
+    void announceChecks(long now) {
+        peers.values().forEach(peer -> peer.informed = false);
+        all().forEach(peer -> ask(peer, now));
+    }
+
+    void askSilent(long now) {
+        peers.forEach((id, peer) -> {
+            if (!(peer.synced && peer.informed) && now - peer.askedAt >= RETRY_MS) {
+                ask(id, now);
+            }
+        });
+    }
+
+    void askAny(RandomGenerator random, long now) {
+        if (!peers.isEmpty()) {
+            ask(List.copyOf(peers.keySet()).get(random.nextInt(peers.size())), now);
+        }
+    }
+
+    /** Sends the hashes of this node's target state to a peer, which responds with the entries that differ. */
+    void ask(NodeId id, long now) {
+        peer(id).askedAt = now;
+        counters.exchanges++;
+        network.send(id, FactWriter.digest(digestAt.apply(now)));
+    }
+
+    void answer(NodeId peer, FactFrame.Digest digest, long now) {
+        long difference = store.digest().difference(digest.buckets());
+        List<AgedFact> facts = new ArrayList<>(store.in(difference, now));
+        digest.unconfirmed().forEach(key -> store.confirmed(key, now).ifPresent(facts::add));
+        List<byte[]> frames = new ArrayList<>(FactWriter.facts(facts, FactWriter.MAX_FRAME_BYTES));
+        if (difference != 0) {
+            frames.add(FactWriter.wanted(difference));
+        }
+        frames.add(FactWriter.done(digest.checks()));
+        network.sendAll(peer, frames);
+    }
+
+    void answer(NodeId peer, FactFrame.Wanted wanted, long now) {
+        network.sendAll(peer, FactWriter.facts(store.in(wanted.buckets(), now), FactWriter.MAX_FRAME_BYTES));
     }
 }

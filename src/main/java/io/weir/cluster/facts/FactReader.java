@@ -17,10 +17,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /** Parses the frames of {@link FactWriter} and rejects everything else, including trailing bytes. */
 record FactReader(ByteBuffer in) {
@@ -44,18 +42,15 @@ record FactReader(ByteBuffer in) {
     private FactFrame frame() {
         require(isKnown(in.get()), "invalid version");
         return switch (in.get()) {
-            case FactWriter.FACTS -> new FactFrame.Facts(list(FactReader::agedFact));
-            case FactWriter.DIGEST -> new FactFrame.Digest(buckets(), kinds(), in.getLong(), list(FactReader::key));
+            case FactWriter.FACTS -> new FactFrame.Facts(Frames.list(in, _ -> agedFact()));
+            case FactWriter.DIGEST ->
+                new FactFrame.Digest(buckets(), kinds(), in.getLong(), Frames.list(in, _ -> key()));
             case FactWriter.WANTED -> new FactFrame.Wanted(in.getLong());
             case FactWriter.DONE -> new FactFrame.Done(in.getLong());
-            case FactWriter.COUNTS -> new FactFrame.Counts(list(FactReader::count));
-            case FactWriter.RESULTS -> new FactFrame.Results(list(FactReader::result));
+            case FactWriter.COUNTS -> new FactFrame.Counts(Frames.list(in, _ -> count()));
+            case FactWriter.RESULTS -> new FactFrame.Results(Frames.list(in, _ -> result()));
             default -> throw new Frames.MalformedException("unknown frame type");
         };
-    }
-
-    private <M> List<M> list(Function<FactReader, M> element) {
-        return Frames.list(in, _ -> element.apply(this));
     }
 
     private Buckets buckets() {

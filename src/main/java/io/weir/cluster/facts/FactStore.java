@@ -60,6 +60,9 @@ final class FactStore {
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
 
+    /** The number of facts that were dropped because of {@link #UNCONFIGURED_LIMIT}. */
+    long noRoom;
+
     /** @param interval the time between two synchronizations with a peer; expiry times are multiples of it */
     FactStore(Duration interval) {
         this.interval = interval.toMillis();
@@ -89,6 +92,7 @@ final class FactStore {
                 return Outcome.TOO_OLD;
             }
             if (unconfigured >= UNCONFIGURED_LIMIT) {
+                noRoom++;
                 return Outcome.NO_ROOM;
             }
             unconfigured++;

@@ -161,11 +161,11 @@ record FactWriter(ByteBuffer out) {
     }
 
     private void target(ProxyTarget target) {
-        text(target.proxy());
+        Frames.putText(out, target.proxy());
         Endpoint endpoint = target.endpoint();
         byte[] address = endpoint.address().bytes();
         out.put((byte) address.length).put(address);
-        text(endpoint.zone().orElse(""));
+        Frames.putText(out, endpoint.zone().orElse(""));
         out.putShort((short) endpoint.port());
     }
 
@@ -173,13 +173,13 @@ record FactWriter(ByteBuffer out) {
         switch (fact) {
             case SharedFact.Health health -> {
                 flags(health.healthy(), health.upheld(), health.byHand());
-                text(health.error());
+                Frames.putText(out, health.error());
                 time(health.at());
             }
             case SharedFact.Circuit circuit -> {
                 out.putLong(circuit.epoch());
                 flags(circuit.open(), circuit.held());
-                text(circuit.why());
+                Frames.putText(out, circuit.why());
                 time(circuit.at());
             }
             case SharedFact.Drain drain -> {
@@ -198,7 +198,7 @@ record FactWriter(ByteBuffer out) {
     private void result(Decision.Checked result) {
         target(result.target());
         flags(result.healthy());
-        text(shortened(result.error()));
+        Frames.putText(out, shortened(result.error()));
     }
 
     private void count(Count count) {
@@ -209,7 +209,7 @@ record FactWriter(ByteBuffer out) {
 
     private void time(HybridTime time) {
         out.putLong(time.millis()).putInt(time.counter());
-        text(time.node().name());
+        Frames.putText(out, time.node().name());
     }
 
     /** Writes the flags as one byte, with the first flag in the lowest bit. */
@@ -219,10 +219,6 @@ record FactWriter(ByteBuffer out) {
             bits |= flags[i] ? 1 << i : 0;
         }
         out.put((byte) bits);
-    }
-
-    private void text(String text) {
-        Frames.putText(out, text);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.cluster.facts;
 
+import io.weir.model.Cluster.Sync;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
@@ -26,28 +27,28 @@ import java.util.stream.Collectors;
 final class HealthTrust {
 
     final CheckAssignment assignment;
-    private final SharedKinds shared;
     private final FactPeers peers;
     private final FactStore store;
     private final LocalDecisions local;
     private final FactListener listener;
+    private boolean isHealthShared;
 
     /** The peers that have disabled sharing of health results. Their earlier reports are no longer trusted. */
     private final Set<NodeId> notSharing = new TreeSet<>();
 
-    HealthTrust(
-            NodeId self,
-            SharedKinds shared,
-            FactPeers peers,
-            FactStore store,
-            LocalDecisions local,
-            FactListener listener) {
-        this.assignment = new CheckAssignment(self, shared.sync().checkers(), this::reassigned);
-        this.shared = shared;
+    HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, FactListener listener) {
+        this.assignment = new CheckAssignment(local.self, sync.checkers(), this::reassigned);
+        this.isHealthShared = sync.health();
         this.peers = peers;
         this.store = store;
         this.local = local;
         this.listener = listener;
+    }
+
+    /** Applies new settings, and returns whether the hash of the health check configuration has changed. */
+    boolean configure(Sync sync) {
+        isHealthShared = sync.health();
+        return assignment.setCheckers(sync.checkers());
     }
 
     /** Forgets the health check configuration of a peer that died or restarted. */
@@ -62,13 +63,13 @@ final class HealthTrust {
     }
 
     /** Removes the peers' health overrides, and requests a new local check of each target whose health was shared. */
-    void stopSharing(NodeId self) {
+    void stopSharing() {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
-        released.values().removeIf(fact -> fact.node().equals(self));
+        released.values().removeIf(fact -> fact.node().equals(local.self));
         released.replaceAll((_, fact) -> new SharedFact.Forced(Optional.empty(), fact.at()));
         listener.learned(released);
-        listener.recheck(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
+        listener.checkAnew(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
                 .map(FactKey::target)
                 .collect(Collectors.toSet()));
     }
@@ -115,12 +116,12 @@ final class HealthTrust {
     }
 
     private void recheckUntrusted(Map<FactKey, SharedFact> facts) {
-        if (!shared.contains(Kind.HEALTH)) {
+        if (!isHealthShared) {
             return;
         }
         Set<ProxyTarget> targets = local.forgetHealthy(failures(facts, (health, target) -> !isTrusted(health, target)));
         if (!targets.isEmpty()) {
-            listener.recheck(targets);
+            listener.checkAnew(targets);
         }
     }
 

@@ -16,7 +16,7 @@ public interface LocalChecks {
         public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
     };
 
-    /** Checks these targets now. Called when the peer that reported them as unhealthy has stopped checking them. */
+    /** Checks these targets now, because the peers' reports on their health are no longer valid. */
     void checkAnew(Set<ProxyTarget> targets);
 
     /** Sets the targets that this node need not check, each mapped to the peers that check it. */

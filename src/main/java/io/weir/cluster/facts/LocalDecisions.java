@@ -32,7 +32,7 @@ final class LocalDecisions {
 
     static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-    private final NodeId self;
+    final NodeId self;
     private HybridClock clock;
 
     private final Map<ProxyTarget, Decision.Checked> ownChecks = new HashMap<>();

@@ -58,7 +58,7 @@ abstract class FactExchangeFixture {
         }
 
         @Override
-        public void recheck(Set<ProxyTarget> targets) {
+        public void checkAnew(Set<ProxyTarget> targets) {
             doubted = targets;
         }
 
