@@ -50,7 +50,7 @@ record AcceptedConnection(SocketChannel channel, Session session, LinkContext co
                     context.refusals().add(LinkRefusal.UNWANTED, name());
                 }
             }
-            case ASK -> session.writer().send(EncryptedFrame.answer());
+            case ASK -> session.writer().send(EncryptedFrame.ANSWER);
             case IDENTITY, ANSWER -> throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
     }

@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,10 +71,9 @@ final class Acceptor implements AutoCloseable {
         try {
             server.configureBlocking(false);
             try {
-                SocketChannel next = server.accept();
-                while (next != null) {
+                SocketChannel next;
+                while (queued.size() < Links.BACKLOG && (next = server.accept()) != null) {
                     queued.add(next);
-                    next = queued.size() < Links.BACKLOG ? server.accept() : null;
                 }
             } finally {
                 server.configureBlocking(true);
@@ -105,7 +105,7 @@ final class Acceptor implements AutoCloseable {
     }
 
     private Optional<Session> shakeHands(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
-        InetAddress from = caller.address;
+        String from = caller.address.getHostAddress();
         ScheduledFuture<?> deadline = context.timer()
                 .schedule(() -> caller.reject(LinkRefusal.TIMED_OUT), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         try {
@@ -117,20 +117,24 @@ final class Acceptor implements AutoCloseable {
                             () -> context.pending().prove(caller),
                             new BufferedInputStream(channel.socket().getInputStream(), Dialer.BUFFER_BYTES),
                             new BufferedOutputStream(channel.socket().getOutputStream(), Dialer.BUFFER_BYTES));
-            if (session.key() != 0
-                    && context.security().get().keyring().byId(session.key()).isEmpty()) {
+            if (!context.security().get().hasKeyOf(session)) {
                 if (invitations.redeem(session)) {
-                    LOG.info("cluster: {} has fetched the keys with an invitation", from.getHostAddress());
+                    LOG.info("cluster: {} has fetched the keys with an invitation", from);
                 }
                 return Optional.empty();
             }
-            return Optional.of(context.admit(session, from));
-        } catch (RefusedLinkException refused) {
-            refuse(caller.rejection().orElse(refused.refusal()), from, fromBacklog);
+            return Optional.of(context.admit(session, caller.address));
         } catch (DeclinedLinkException declined) {
-            LOG.debug("cluster: no connection with {}: {}", from.getHostAddress(), declined.getMessage());
+            LOG.debug("cluster: no connection with {}: {}", from, declined.getMessage());
         } catch (IOException broken) {
-            refuse(caller.rejection().orElse(LinkRefusal.TRUNCATED), from, fromBacklog);
+            LinkRefusal cause =
+                    broken instanceof RefusedLinkException refused ? refused.refusal() : LinkRefusal.TRUNCATED;
+            LinkRefusal refusal = caller.rejection().orElse(cause);
+            if (fromBacklog && refusal == LinkRefusal.TRUNCATED) {
+                LOG.debug("cluster: {} connected before this node was ready, and disconnected", from);
+            } else {
+                context.refusals().add(refusal, from);
+            }
         } finally {
             deadline.cancel(false);
             context.pending().leave(caller);
@@ -138,19 +142,11 @@ final class Acceptor implements AutoCloseable {
         return Optional.empty();
     }
 
-    private void refuse(LinkRefusal refusal, InetAddress from, boolean fromBacklog) {
-        if (fromBacklog && refusal == LinkRefusal.TRUNCATED) {
-            LOG.debug("cluster: {} connected before this node was ready, and disconnected", from.getHostAddress());
-        } else {
-            context.refusals().add(refusal, from.getHostAddress());
-        }
-    }
-
     private void serve(SocketChannel channel, Session session) {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check the session's key again. If the keys changed during the handshake, restrict() missed this connection.
+        // Check the session's key again. If the keys changed during the handshake, closeIf() missed this connection.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }
@@ -161,23 +157,14 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Closes the incoming connections that the new keys or security settings no longer allow. */
-    void restrict(LinkSecurity security) {
+    void closeIf(Predicate<Session> isUnwanted) {
         connections.values().stream()
-                .filter(incoming -> !security.allows(incoming.session()))
+                .filter(incoming -> isUnwanted.test(incoming.session()))
                 .forEach(AcceptedConnection::end);
     }
 
     Stream<Session> sessions() {
         return connections.values().stream().map(AcceptedConnection::session);
-    }
-
-    void forget(UUID boot) {
-        connections.forEach((slot, incoming) -> {
-            if (slot.boot().equals(boot)) {
-                incoming.end();
-            }
-        });
     }
 
     /** Closes the listening socket and waits for the accepting thread, so that the port is free on return. */

@@ -15,8 +15,4 @@ public record DialTarget(PeerAddress address, Optional<NodeId> node) {
     public static DialTarget node(NodeId node, PeerAddress address) {
         return new DialTarget(address, Optional.of(node));
     }
-
-    String text(LinkHandler names) {
-        return node.map(id -> names.nameOf(id) + " at " + address).orElseGet(address::toString);
-    }
 }

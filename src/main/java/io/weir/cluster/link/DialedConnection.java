@@ -44,7 +44,7 @@ final class DialedConnection implements AutoCloseable {
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
         if (hasWrittenData && !waiting && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
-            session.writer().write(EncryptedFrame.ask());
+            session.writer().write(EncryptedFrame.ASK);
             askedAt = now;
             waiting = true;
             hasWrittenData = false;
@@ -73,9 +73,7 @@ final class DialedConnection implements AutoCloseable {
         try {
             Optional<EncryptedFrame> frame;
             while ((frame = session.reader().next(0)).isPresent()) {
-                if (frame.get().type() != EncryptedFrame.Type.ANSWER) {
-                    throw new RefusedLinkException(LinkRefusal.MALFORMED);
-                }
+                LinkRefusal.MALFORMED.throwIf(frame.get().type() != EncryptedFrame.Type.ANSWER);
                 waiting = false;
             }
         } catch (RefusedLinkException refused) {

@@ -1,11 +1,13 @@
 package io.weir.cluster.link;
 
+import io.weir.cluster.link.LinkHandler.Answer;
 import io.weir.model.IpAddress;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.net.UnknownHostException;
@@ -23,7 +25,11 @@ record Dialer(IpAddress bind, LinkContext context) {
     static final int BUFFER_BYTES = 16 << 10;
 
     String nameOf(DialTarget destination) {
-        return destination.text(context.handler());
+        return destination
+                        .node()
+                        .map(id -> context.handler().nameOf(id) + " at ")
+                        .orElse("")
+                + destination.address();
     }
 
     /**
@@ -41,17 +47,13 @@ record Dialer(IpAddress bind, LinkContext context) {
         ScheduledFuture<?> deadline =
                 context.timer().schedule(() -> closeQuietly(channel), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         try {
-            IpAddress target = IpAddress.of(remote.getAddress());
-            if (!bind.isUnspecified() && bind.family() == target.family()) {
-                channel.bind(new InetSocketAddress(bind.toInetAddress(), 0));
-            }
-            channel.socket().connect(remote, HANDSHAKE_TIMEOUT_MILLIS);
+            connect(channel.socket(), bind, remote);
             onAccepted.run();
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             Session session = context.handshake(List.of())
                     .call(
                             kind,
-                            peer -> context.requireIntendedPeer(destination, peer),
+                            peer -> requireIntendedPeer(destination, peer),
                             new BufferedInputStream(channel.socket().getInputStream(), BUFFER_BYTES),
                             new BufferedOutputStream(channel.socket().getOutputStream(), BUFFER_BYTES));
             if (!deadline.cancel(false)) {
@@ -70,6 +72,29 @@ record Dialer(IpAddress bind, LinkContext context) {
             throw failed;
         } finally {
             deadline.cancel(false);
+        }
+    }
+
+    static void connect(Socket socket, IpAddress bind, InetSocketAddress remote) throws IOException {
+        IpAddress target = IpAddress.of(remote.getAddress());
+        if (!bind.isUnspecified() && bind.family() == target.family()) {
+            socket.bind(new InetSocketAddress(bind.toInetAddress(), 0));
+        }
+        socket.connect(remote, HANDSHAKE_TIMEOUT_MILLIS);
+    }
+
+    private void requireIntendedPeer(DialTarget dialed, Identity answering) throws IOException {
+        Answer answer = dialed.node()
+                .map(node -> node.equals(answering.node()) ? Answer.WANTED : Answer.WRONG_NODE)
+                .orElseGet(() -> context.handler().answered(dialed.address(), answering));
+        String peer = answering.describe();
+        switch (answer) {
+            case WANTED -> {}
+            case MEMBER_ELSEWHERE ->
+                throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
+            case WRONG_NODE ->
+                throw new RefusedLinkException(
+                        LinkRefusal.WRONG_NODE, peer + ", which answered a call to " + nameOf(dialed) + ",");
         }
     }
 

@@ -8,7 +8,8 @@ import java.util.Arrays;
  */
 record EncryptedFrame(Type type, byte[] content) {
 
-    private static final byte[] NOTHING = new byte[0];
+    static final EncryptedFrame ASK = new EncryptedFrame(Type.ASK, new byte[0]);
+    static final EncryptedFrame ANSWER = new EncryptedFrame(Type.ANSWER, new byte[0]);
 
     enum Type {
         /** Carries the sender's {@link Identity}. This is the first frame in each direction. */
@@ -20,23 +21,12 @@ record EncryptedFrame(Type type, byte[] content) {
         ANSWER
     }
 
-    static EncryptedFrame ask() {
-        return new EncryptedFrame(Type.ASK, NOTHING);
-    }
-
-    static EncryptedFrame answer() {
-        return new EncryptedFrame(Type.ANSWER, NOTHING);
-    }
-
     static EncryptedFrame data(byte[] content) {
         return new EncryptedFrame(Type.DATA, content);
     }
 
     static EncryptedFrame read(byte[] bytes, int length) throws RefusedLinkException {
-        Type[] types = Type.values();
-        if (length == 0 || bytes[0] < 0 || bytes[0] >= types.length) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
-        return new EncryptedFrame(types[bytes[0]], Arrays.copyOfRange(bytes, 1, length));
+        LinkRefusal.MALFORMED.throwIf(length == 0);
+        return new EncryptedFrame(Hello.constant(Type.values(), bytes[0]), Arrays.copyOfRange(bytes, 1, length));
     }
 }

@@ -28,24 +28,16 @@ final class EncryptedFrameReader {
         if (read == 0) {
             return Optional.empty();
         }
-        if (read < head.length) {
-            throw new RefusedLinkException(LinkRefusal.TRUNCATED);
-        }
+        LinkRefusal.TRUNCATED.throwIf(read < head.length);
         int overhead = 1 + (cipher.isPresent() ? SessionCipher.TAG_BYTES : 0);
         int length = ByteBuffer.wrap(head).getInt();
-        if (length < overhead) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
-        if (length - overhead > limit) {
-            throw new RefusedLinkException(LinkRefusal.OVERSIZED);
-        }
+        LinkRefusal.MALFORMED.throwIf(length < overhead);
+        LinkRefusal.OVERSIZED.throwIf(length - overhead > limit);
         if (sealed.length < length) {
             sealed = new byte[length];
             opened = new byte[length];
         }
-        if (in.readNBytes(sealed, 0, length) < length) {
-            throw new RefusedLinkException(LinkRefusal.TRUNCATED);
-        }
+        LinkRefusal.TRUNCATED.throwIf(in.readNBytes(sealed, 0, length) < length);
         return Optional.of(cipher.isPresent() ? open(cipher.get(), length) : EncryptedFrame.read(sealed, length));
     }
 
@@ -54,9 +46,7 @@ final class EncryptedFrameReader {
         if (plain >= 0) {
             return EncryptedFrame.read(opened, plain);
         }
-        if (key.frames() == 0) {
-            throw new RefusedLinkException(LinkRefusal.WRONG_KEY);
-        }
+        LinkRefusal.WRONG_KEY.throwIf(key.frames() == 0);
         throw new RefusedLinkException(
                 key.isReplay(sealed, length, REMEMBERED) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
     }

@@ -25,8 +25,12 @@ final class EncryptedFrameWriter {
             buffer = new byte[content.length + OVERHEAD];
         }
         byte type = (byte) frame.type().ordinal();
-        int length =
-                cipher.isPresent() ? cipher.get().seal(type, content, buffer, Integer.BYTES) : plain(type, content);
+        int length = 1 + content.length;
+        if (cipher.isPresent()) {
+            length = cipher.get().seal(type, content, buffer, Integer.BYTES);
+        } else {
+            ByteBuffer.wrap(buffer, Integer.BYTES, length).put(type).put(content);
+        }
         ByteBuffer.wrap(buffer).putInt(0, length);
         out.write(buffer, 0, Integer.BYTES + length);
     }
@@ -35,12 +39,6 @@ final class EncryptedFrameWriter {
     void send(EncryptedFrame frame) throws IOException {
         write(frame);
         flush();
-    }
-
-    private int plain(byte type, byte[] content) {
-        buffer[Integer.BYTES] = type;
-        System.arraycopy(content, 0, buffer, Integer.BYTES + 1, content.length);
-        return 1 + content.length;
     }
 
     void flush() throws IOException {

@@ -51,9 +51,7 @@ final class EphemeralKey {
      */
     byte[] agree(byte[] other) throws RefusedLinkException {
         BigInteger coordinate = new BigInteger(1, reversed(other));
-        if (coordinate.compareTo(PRIME) >= 0) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        LinkRefusal.MALFORMED.throwIf(coordinate.compareTo(PRIME) >= 0);
         try {
             PublicKey key = KeyFactory.getInstance(X25519)
                     .generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, coordinate));
@@ -61,9 +59,7 @@ final class EphemeralKey {
             agreement.init(pair.getPrivate());
             agreement.doPhase(key, true);
             byte[] secret = agreement.generateSecret();
-            if (Arrays.equals(secret, new byte[secret.length])) {
-                throw new RefusedLinkException(LinkRefusal.MALFORMED);
-            }
+            LinkRefusal.MALFORMED.throwIf(Arrays.equals(secret, new byte[secret.length]));
             return secret;
         } catch (InvalidKeyException smallOrder) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);

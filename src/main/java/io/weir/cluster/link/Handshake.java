@@ -64,15 +64,15 @@ record Handshake(
         out.flush();
         Reply reply = Reply.read(in);
         Optional<ClusterKey> key = keyring.byId(reply.key());
-        if (reply.verdict() == Reply.Verdict.TOO_OLD) {
-            throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
-        }
-        if (reply.verdict() != Reply.Verdict.TAKEN || key.isEmpty() && !keyring.isEmpty()) {
-            throw new RefusedLinkException(LinkRefusal.NO_KEY);
-        }
-        Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
-        SessionKeys keys =
-                exchange.isPresent() ? exchange.get().call() : SessionKeys.of(key, new Transcript(hello, reply));
+        LinkRefusal.UNKNOWN_VERSION.throwIf(reply.verdict() == Reply.Verdict.TOO_OLD);
+        LinkRefusal.NO_KEY.throwIf(reply.verdict() != Reply.Verdict.TAKEN || key.isEmpty() && !keyring.isEmpty());
+        boolean exchangesKeys = reply.version() > Hello.FIRST;
+        LinkRefusal.NO_FORWARD_SECRECY.throwIf(requireForwardSecrecy && !exchangesKeys);
+        LinkRefusal.NO_KEY.throwIf(exchangesKeys && key.isEmpty());
+        Transcript transcript = new Transcript(hello, reply);
+        SessionKeys keys = exchangesKeys
+                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).call()
+                : SessionKeys.of(key, transcript);
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(IDENTITY_BYTES));
@@ -92,9 +92,7 @@ record Handshake(
      */
     Session answer(RecentNonces nonces, Runnable proved, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.read(in);
-        if (!nonces.isNew(hello.nonce())) {
-            throw new RefusedLinkException(LinkRefusal.REPLAYED);
-        }
+        LinkRefusal.REPLAYED.throwIf(!nonces.isNew(hello.nonce()));
         Optional<ClusterKey> key =
                 hello.keys().stream().flatMap(id -> keyring.byId(id).stream()).findFirst();
         if (key.isEmpty() && !(keyring.isEmpty() && hello.keys().isEmpty())) {
@@ -109,10 +107,10 @@ record Handshake(
         Reply reply =
                 new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce);
         out.write(reply.bytes());
-        Optional<KeyExchange> exchange = exchange(key, hello, reply, in, out);
-        SessionKeys keys = exchange.isPresent()
-                ? exchange.get().answer(proved)
-                : SessionKeys.of(key, new Transcript(hello, reply));
+        Transcript transcript = new Transcript(hello, reply);
+        SessionKeys keys = version > Hello.FIRST
+                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).answer(proved)
+                : SessionKeys.of(key, transcript);
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCaller());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
@@ -129,25 +127,9 @@ record Handshake(
         return new RefusedLinkException(refusal);
     }
 
-    /** Prepares the ephemeral key exchange. Returns empty for protocol version 1, which has no such exchange. */
-    private Optional<KeyExchange> exchange(
-            Optional<ClusterKey> key, Hello hello, Reply reply, InputStream in, OutputStream out)
-            throws RefusedLinkException {
-        if (reply.version() == Hello.FIRST) {
-            if (requireForwardSecrecy) {
-                throw new RefusedLinkException(LinkRefusal.NO_FORWARD_SECRECY);
-            }
-            return Optional.empty();
-        }
-        ClusterKey shared = key.orElseThrow(() -> new RefusedLinkException(LinkRefusal.NO_KEY));
-        return Optional.of(new KeyExchange(shared, new Transcript(hello, reply), ephemeralKeys, in, out));
-    }
-
     private static Identity identity(Optional<EncryptedFrame> first) throws IOException {
         EncryptedFrame frame = first.orElseThrow(() -> new RefusedLinkException(LinkRefusal.TRUNCATED));
-        if (frame.type() != EncryptedFrame.Type.IDENTITY) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        LinkRefusal.MALFORMED.throwIf(frame.type() != EncryptedFrame.Type.IDENTITY);
         return Identity.of(frame.content());
     }
 }

@@ -61,16 +61,11 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
     /** Parses the message. Throws {@link RefusedLinkException} if it is malformed. */
     static Hello read(InputStream in) throws IOException {
-        ByteBuffer fixed = exactly(in, MAGIC.length + 1);
-        if (version(fixed) != FIRST) {
-            throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
-        }
+        LinkRefusal.UNKNOWN_VERSION.throwIf(readVersion(exactly(in, MAGIC.length + 1)) != FIRST);
         ByteBuffer rest = exactly(in, FIXED_BYTES - MAGIC.length - 1);
         LinkKind kind = constant(LinkKind.values(), rest.get());
         int count = Byte.toUnsignedInt(rest.get());
-        if (count > Keyring.MAX_KEYS) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        LinkRefusal.MALFORMED.throwIf(count > Keyring.MAX_KEYS);
         byte[] nonce = new byte[NONCE_BYTES];
         rest.get(nonce);
         ByteBuffer ids = exactly(in, Long.BYTES * count);
@@ -79,28 +74,22 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
     }
 
     /** Verifies the magic bytes at the start of a message, and returns the version byte that follows them. */
-    static byte version(ByteBuffer bytes) throws RefusedLinkException {
+    static byte readVersion(ByteBuffer bytes) throws RefusedLinkException {
         byte[] magic = new byte[MAGIC.length];
         bytes.get(magic);
-        if (!Arrays.equals(magic, MAGIC)) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        LinkRefusal.MALFORMED.throwIf(!Arrays.equals(magic, MAGIC));
         return bytes.get();
     }
 
     /** Decodes an enum constant that was sent as its ordinal. */
     static <E> E constant(E[] values, int ordinal) throws RefusedLinkException {
-        if (ordinal < 0 || ordinal >= values.length) {
-            throw new RefusedLinkException(LinkRefusal.MALFORMED);
-        }
+        LinkRefusal.MALFORMED.throwIf(ordinal < 0 || ordinal >= values.length);
         return values[ordinal];
     }
 
     static ByteBuffer exactly(InputStream in, int bytes) throws IOException {
         byte[] read = in.readNBytes(bytes);
-        if (read.length < bytes) {
-            throw new RefusedLinkException(LinkRefusal.TRUNCATED);
-        }
+        LinkRefusal.TRUNCATED.throwIf(read.length < bytes);
         return ByteBuffer.wrap(read);
     }
 }

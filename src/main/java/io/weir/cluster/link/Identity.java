@@ -117,7 +117,6 @@ public record Identity(
         return hostName.orElseGet(node::name);
     }
 
-    /** Names the node in log messages. */
     String describe() {
         return name() + " at " + address;
     }

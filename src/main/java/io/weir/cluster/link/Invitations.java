@@ -59,7 +59,6 @@ public final class Invitations {
         Socket socket = new Socket();
         try (socket) {
             socket.connect(address.resolve(), Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-            socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
             return TestHandshake.shakeHands(socket, address, security)
                     .reader()
                     .next(LinkKind.CONFIG.frameBytes())

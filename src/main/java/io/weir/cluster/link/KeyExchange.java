@@ -78,9 +78,7 @@ record KeyExchange(
 
     private void readTag(byte[] purpose) throws IOException {
         byte[] tag = Hello.exactly(in, ClusterKey.TAG_BYTES).array();
-        if (!MessageDigest.isEqual(tag, shared.tag(purpose, transcript.hash()))) {
-            throw new RefusedLinkException(LinkRefusal.WRONG_KEY);
-        }
+        LinkRefusal.WRONG_KEY.throwIf(!MessageDigest.isEqual(tag, shared.tag(purpose, transcript.hash())));
         transcript.add(tag);
     }
 }

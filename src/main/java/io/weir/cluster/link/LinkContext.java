@@ -28,29 +28,8 @@ record LinkContext(
             throw new DeclinedLinkException("the address belongs to this node");
         }
         pending.addPeer(from);
-        if (!handler.admit(session.peer())) {
-            throw new RefusedLinkException(LinkRefusal.UNWANTED);
-        }
+        LinkRefusal.UNWANTED.throwIf(!handler.admit(session.peer()));
         return session;
-    }
-
-    /**
-     * @throws RefusedLinkException if another node answered
-     * @throws DeclinedLinkException if the connection is not needed
-     */
-    void requireIntendedPeer(DialTarget dialed, Identity answering) throws IOException {
-        LinkHandler.Answer answer = dialed.node()
-                .map(node -> node.equals(answering.node()) ? LinkHandler.Answer.WANTED : LinkHandler.Answer.WRONG_NODE)
-                .orElseGet(() -> handler.answered(dialed.address(), answering));
-        String peer = answering.describe();
-        switch (answer) {
-            case WANTED -> {}
-            case MEMBER_ELSEWHERE ->
-                throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
-            case WRONG_NODE ->
-                throw new RefusedLinkException(
-                        LinkRefusal.WRONG_NODE, peer + ", which answered a call to " + dialed.text(handler) + ",");
-        }
     }
 
     /** @param tokens invitation keys, which a connecting node may use instead of one of the cluster's keys */

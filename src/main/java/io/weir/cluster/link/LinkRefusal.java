@@ -39,6 +39,13 @@ public enum LinkRefusal {
         return name().toLowerCase(Locale.ROOT);
     }
 
+    /** Throws an exception with this reason if the condition is true. */
+    void throwIf(boolean isRefused) throws RefusedLinkException {
+        if (isRefused) {
+            throw new RefusedLinkException(this);
+        }
+    }
+
     String words() {
         return words;
     }

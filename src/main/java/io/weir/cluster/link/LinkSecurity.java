@@ -5,8 +5,12 @@ public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
     /** Whether an established session still meets these requirements and may stay open. */
     boolean allows(Session session) {
-        boolean hasKey = session.key() == 0 || keyring.byId(session.key()).isPresent();
-        return hasKey && (session.forwardSecret() || !requireForwardSecrecy);
+        return hasKeyOf(session) && (session.forwardSecret() || !requireForwardSecrecy);
+    }
+
+    /** Also true for a session without encryption. */
+    boolean hasKeyOf(Session session) {
+        return session.key() == 0 || keyring.byId(session.key()).isPresent();
     }
 
     boolean isSameAs(LinkSecurity other) {

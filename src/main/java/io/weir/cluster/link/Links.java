@@ -95,18 +95,17 @@ public final class Links implements AutoCloseable {
 
     /** Queues a frame, and connects if necessary. Returns false if the queue is full or this object is closed. */
     public boolean send(DialTarget destination, LinkKind kind, byte[] frame) {
-        return !closed && link(destination, kind).offer(frame);
+        Route route = new Route(destination, kind);
+        return !closed && onDemand.computeIfAbsent(route, this::connectOnDemand).offer(frame);
     }
 
-    private OutgoingLink link(DialTarget destination, LinkKind kind) {
-        return onDemand.computeIfAbsent(
-                new Route(destination, kind),
-                _ -> new OutgoingLink(destination, kind, false, dialer, new OutgoingLink.Listener() {
-                    @Override
-                    public void failed(String reason) {
-                        LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);
-                    }
-                }));
+    private OutgoingLink connectOnDemand(Route route) {
+        return new OutgoingLink(route.destination, route.kind, false, dialer, new OutgoingLink.Listener() {
+            @Override
+            public void failed(String reason) {
+                LOG.debug("cluster: no {} link to {}: {}", route.kind, dialer.nameOf(route.destination), reason);
+            }
+        });
     }
 
     /** Opens a link that reconnects until {@link #release} is called. */
@@ -116,7 +115,6 @@ public final class Links implements AutoCloseable {
         return link;
     }
 
-    /** Closes a link that was opened by {@link #keep}. */
     public void release(OutgoingLink link) {
         kept.remove(link);
         link.close();
@@ -130,7 +128,7 @@ public final class Links implements AutoCloseable {
         LinkSecurity old = security.getAndSet(next);
         if (!next.isSameAs(old)) {
             outgoingLinks().forEach(OutgoingLink::reconnect);
-            acceptor.restrict(next);
+            acceptor.closeIf(session -> !next.allows(session));
         }
     }
 
@@ -143,7 +141,7 @@ public final class Links implements AutoCloseable {
 
     /** Closes the connections to and from a dead node. Links that were opened by {@link #keep} are not closed. */
     public void forget(UUID boot, PeerAddress address) {
-        acceptor.forget(boot);
+        acceptor.closeIf(session -> session.peer().boot().equals(boot));
         closeOnDemand((route, _) -> route.destination().address().equals(address));
     }
 

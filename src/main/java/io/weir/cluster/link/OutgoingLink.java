@@ -23,7 +23,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** How long an idle link waits for a frame to send. The value is arbitrary: on timeout, the link waits again. */
+    /** The value is arbitrary, because an idle link simply waits again. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;
@@ -111,7 +111,6 @@ public final class OutgoingLink implements AutoCloseable {
         queue.wakeUp();
     }
 
-    /** Closes the connection if its peer does not answer. Called regularly. */
     void closeIfSilent() {
         current.filter(outgoing -> outgoing.isSilent(SILENCE_MILLIS)).ifPresent(DialedConnection::close);
     }

@@ -26,7 +26,6 @@ final class PendingHandshakes {
     private final Set<Caller> proven = new HashSet<>();
     private final Set<InetAddress> peers = new LinkedHashSet<>();
 
-    /** An incoming connection that has not completed its handshake yet. */
     static final class Caller {
 
         final InetAddress address;

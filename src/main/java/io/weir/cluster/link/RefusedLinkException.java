@@ -2,6 +2,7 @@ package io.weir.cluster.link;
 
 import java.io.IOException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Thrown when a peer violates the protocol. The code that catches this must close the connection. */
 final class RefusedLinkException extends IOException {
@@ -9,14 +10,14 @@ final class RefusedLinkException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final LinkRefusal refusal;
-    private final String peer;
+    private final @Nullable String peer;
 
     RefusedLinkException(LinkRefusal refusal) {
-        this(refusal, "");
+        this(refusal, null);
     }
 
-    /** @param peer describes the peer for the log; empty if only its address is known */
-    RefusedLinkException(LinkRefusal refusal, String peer) {
+    /** @param peer describes the peer for the log; null if only its address is known */
+    RefusedLinkException(LinkRefusal refusal, @Nullable String peer) {
         super(refusal.words());
         this.refusal = refusal;
         this.peer = peer;
@@ -27,7 +28,7 @@ final class RefusedLinkException extends IOException {
     }
 
     Optional<String> peer() {
-        return Optional.of(peer).filter(text -> !text.isEmpty());
+        return Optional.ofNullable(peer);
     }
 
     @Override

@@ -42,10 +42,8 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     static Reply read(InputStream in) throws IOException {
         ByteBuffer bytes = Hello.exactly(in, BYTES);
-        byte version = Hello.version(bytes);
-        if (version < Hello.FIRST || version > Hello.NEWEST) {
-            throw new RefusedLinkException(LinkRefusal.UNKNOWN_VERSION);
-        }
+        byte version = Hello.readVersion(bytes);
+        LinkRefusal.UNKNOWN_VERSION.throwIf(version < Hello.FIRST || version > Hello.NEWEST);
         Verdict verdict = Hello.constant(Verdict.values(), bytes.get());
         long key = bytes.getLong();
         byte[] nonce = new byte[Hello.NONCE_BYTES];

@@ -39,12 +39,7 @@ public final class TestHandshake {
             return new Unreachable("its name has no address");
         }
         try (Socket socket = new Socket()) {
-            if (!bind.isUnspecified()
-                    && bind.family() == IpAddress.of(remote.getAddress()).family()) {
-                socket.bind(new InetSocketAddress(bind.toInetAddress(), 0));
-            }
-            socket.connect(remote, Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-            socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
+            Dialer.connect(socket, bind, remote);
             Session session = shakeHands(socket, address, security);
             Keyring keyring = security.keyring();
             return new Answered(
@@ -61,6 +56,7 @@ public final class TestHandshake {
     }
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
+        socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
         // Advertise the tested node's own address. Given this host's address, the node would try to connect back.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());

@@ -155,7 +155,7 @@ class FirstVersionTest {
         assertThat(session.peer()).isEqualTo(identity("caller", 3));
         assertThat(session.lacksForwardSecrecy()).isTrue();
         assertThat(session.reader().next(5).orElseThrow().content()).isEqualTo("flows".getBytes());
-        session.writer().write(EncryptedFrame.answer());
+        session.writer().write(EncryptedFrame.ANSWER);
         assertThat(answer.toByteArray()).isEqualTo(recorded("toCaller"));
     }
 

@@ -53,11 +53,11 @@ class HandshakeTest {
     void frames_can_be_sent_in_both_directions_after_the_handshake() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[] {1, 2, 3}));
-        pair.caller.writer().write(EncryptedFrame.ask());
+        pair.caller.writer().write(EncryptedFrame.ASK);
         pair.caller.writer().flush();
         assertThat(pair.called.reader().next(3).orElseThrow().content()).containsExactly(1, 2, 3);
         assertThat(pair.called.reader().next(0).orElseThrow().type()).isEqualTo(EncryptedFrame.Type.ASK);
-        pair.called.writer().write(EncryptedFrame.answer());
+        pair.called.writer().write(EncryptedFrame.ANSWER);
         pair.called.writer().flush();
         assertThat(pair.caller.reader().next(0).orElseThrow().type()).isEqualTo(EncryptedFrame.Type.ANSWER);
     }

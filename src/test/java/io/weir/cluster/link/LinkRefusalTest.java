@@ -40,7 +40,7 @@ class LinkRefusalTest {
         appender.start();
         logger.addAppender(appender);
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
-        pair.called.writer().write(EncryptedFrame.ask());
+        pair.called.writer().write(EncryptedFrame.ASK);
         try (var _ = new DialedConnection(SocketChannel.open(), pair.caller, new LinkRefusals())) {
             assertThat(lines.poll(10, TimeUnit.SECONDS)).startsWith("cluster: called at 127.0.0.1:7946 does not use");
         } finally {
