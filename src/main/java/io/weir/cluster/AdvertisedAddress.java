@@ -26,7 +26,8 @@ public final class AdvertisedAddress {
         IpAddress bind = settings.bindAddress();
         return settings.advertiseAddress()
                 .or(() -> Optional.of(bind).filter(address -> !address.isUnspecified()))
-                .or(() -> towards(settings.seeds(), bind.family()))
+                .or(() -> sourceTowards(resolve(settings.seeds())
+                        .filter(seed -> IpAddress.of(seed.getAddress()).family() == bind.family())))
                 .or(() -> ofInterface(bind.family()))
                 .orElseThrow(() -> new IllegalStateException(
                         "this host has no address that peers could reach: write an :advertise-address"));
@@ -48,7 +49,7 @@ public final class AdvertisedAddress {
                 .filter(AdvertisedAddress::isOwn)
                 .findFirst()
                 .map(IpAddress::of)
-                .or(() -> seeds.stream().flatMap(seed -> source(seed).stream()).findFirst());
+                .or(() -> sourceTowards(seeds.stream()));
         if (own.isEmpty()) {
             throw new IllegalStateException(
                     ":bind-address is :auto, but this host has neither one of the :seeds nor a route to one: bring its interface up, or write the address");
@@ -70,11 +71,8 @@ public final class AdvertisedAddress {
                 .filter(seed -> !seed.isUnresolved());
     }
 
-    private static Optional<IpAddress> towards(List<Seed> seeds, IpAddress.Family family) {
-        return resolve(seeds)
-                .filter(seed -> IpAddress.of(seed.getAddress()).family() == family)
-                .flatMap(seed -> source(seed).stream())
-                .findFirst();
+    private static Optional<IpAddress> sourceTowards(Stream<InetSocketAddress> seeds) {
+        return seeds.flatMap(seed -> source(seed).stream()).findFirst();
     }
 
     /** Finds the source address for a destination by connecting a UDP socket, which sends no packet. */

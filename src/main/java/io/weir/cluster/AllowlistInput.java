@@ -42,17 +42,11 @@ final class AllowlistInput implements ObjectInput {
         return switch (form) {
             case AllowlistOutput.NULL -> null;
             case AllowlistOutput.TEXT -> in.readUTF();
-            case AllowlistOutput.BYTES -> readBytes();
+            case AllowlistOutput.BYTES -> in.readNBytes(count(in.readInt()));
             case AllowlistOutput.CONSTANT -> MessageAllowlist.constant(in.readByte(), in.readByte());
             case AllowlistOutput.EXTERNALIZABLE -> readKnown();
             default -> throw new IllegalArgumentException("unknown object encoding: " + form);
         };
-    }
-
-    private byte[] readBytes() throws IOException {
-        byte[] bytes = new byte[count(in.readInt())];
-        in.readFully(bytes);
-        return bytes;
     }
 
     private Object readKnown() throws IOException {

@@ -20,7 +20,6 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
 
     private final Consumer<Sighting> sightings;
 
-    /** @param sightings is called for each member status (such as alive or suspect) that this stream writes */
     AllowlistOutput(OutputStream out, Consumer<Sighting> sightings) {
         super(out);
         this.sightings = sightings;

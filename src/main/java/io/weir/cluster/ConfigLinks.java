@@ -3,7 +3,7 @@ package io.weir.cluster;
 
 import io.weir.cluster.link.Identity;
 import io.weir.cluster.link.LinkKind;
-import io.weir.cluster.link.Links;
+import io.weir.cluster.revision.ConfigFrame;
 import io.weir.model.NodeId;
 import java.util.Map;
 import java.util.Set;
@@ -14,13 +14,11 @@ import java.util.function.BiConsumer;
 public final class ConfigLinks {
 
     private final Membership membership;
-    private final Links links;
     private final Map<NodeId, Boolean> supportsConfig = new ConcurrentHashMap<>();
-    private volatile BiConsumer<NodeId, byte[]> receiver = (_, _) -> {};
+    private volatile BiConsumer<NodeId, ConfigFrame> receiver = (_, _) -> {};
 
-    ConfigLinks(Membership membership, Links links) {
+    ConfigLinks(Membership membership) {
         this.membership = membership;
-        this.links = links;
     }
 
     void met(Identity peer) {
@@ -28,11 +26,10 @@ public final class ConfigLinks {
     }
 
     void frame(NodeId peer, byte[] frame) {
-        receiver.accept(peer, frame);
+        ConfigFrame.read(frame).ifPresent(content -> receiver.accept(peer, content));
     }
 
-    /** Sets the consumer of received frames. It must throw IllegalArgumentException for a malformed frame. */
-    public void onFrame(BiConsumer<NodeId, byte[]> consumer) {
+    public void onFrame(BiConsumer<NodeId, ConfigFrame> consumer) {
         receiver = consumer;
     }
 
@@ -44,14 +41,10 @@ public final class ConfigLinks {
     }
 
     /** Queues a frame for a peer without blocking. Returns false if the frame is dropped. */
-    public boolean send(NodeId peer, byte[] frame) {
+    public boolean send(NodeId peer, ConfigFrame content) {
+        byte[] frame = content.bytes();
         return supportsConfig.getOrDefault(peer, false)
                 && frame.length <= LinkKind.CONFIG.frameBytes()
                 && membership.send(peer, LinkKind.CONFIG, frame);
-    }
-
-    /** Creates a one-time token with which a joining node can fetch {@code welcome}: the keyring and configuration. */
-    public String invite(byte[] welcome) {
-        return links.invitations().offer(welcome);
     }
 }

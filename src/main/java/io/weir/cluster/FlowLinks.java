@@ -48,7 +48,7 @@ final class FlowLinks implements AutoCloseable {
                 boolean isCurrent = equals(routes.get(node));
                 if (isCurrent && peer.node().equals(node)) {
                     up = true;
-                    Link adapter = new Link(node, this, holds(peer), peer.has(Capability.CLOSE_FLAGS));
+                    Link adapter = new Link(node, this, newestKindOf(peer), peer.has(Capability.CLOSE_FLAGS));
                     replication.ifPresent(listener -> listener.up(adapter));
                     if (peer.has(Capability.PERSISTENCE)) {
                         persistence.ifPresent(exchange -> exchange.up(node, adapter::offer));
@@ -93,7 +93,7 @@ final class FlowLinks implements AutoCloseable {
         }
     }
 
-    private static FlowKind holds(Identity peer) {
+    private static FlowKind newestKindOf(Identity peer) {
         if (peer.has(Capability.DIRECT_RETURN)) {
             return peer.has(Capability.CROSS_FAMILY) ? FlowKind.CROSS_FAMILY : FlowKind.DIRECT;
         }

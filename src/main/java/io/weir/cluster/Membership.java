@@ -2,6 +2,7 @@ package io.weir.cluster;
 
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
+import io.weir.cluster.link.Invitations;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkHandler;
 import io.weir.cluster.link.LinkKind;
@@ -48,11 +49,10 @@ public final class Membership implements AutoCloseable {
     private final Aliases aliases;
     private final Links links;
     private final FlowLinks flows;
-    private final ConfigLinks configs;
+    private final ConfigLinks configs = new ConfigLinks(this);
     private final Swim swim;
     private final Optional<String> hostName;
     private final NodeNames names = new NodeNames();
-    private final MembershipLog log = new MembershipLog(this::nameOf);
     private final MembershipChanges changes;
     private final LinkTransport transport;
     private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
@@ -76,8 +76,7 @@ public final class Membership implements AutoCloseable {
         this.search = new PeerSearch(seeds, address, aliases, settings.gossip().pushPull());
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
-        this.configs = new ConfigLinks(this, links);
-        this.changes = new MembershipChanges(roster, this::present, links, flows, log);
+        this.changes = new MembershipChanges(roster, this, links, flows);
         AllowlistCodec codec = new AllowlistCodec(changes::seen);
         this.transport = new LinkTransport(
                 address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
@@ -139,7 +138,6 @@ public final class Membership implements AutoCloseable {
         return self;
     }
 
-    /** Returns a random id that changes whenever the process restarts. */
     public UUID boot() {
         return boot;
     }
@@ -235,6 +233,10 @@ public final class Membership implements AutoCloseable {
         return links.refused(refusal);
     }
 
+    public Invitations invitations() {
+        return links.invitations();
+    }
+
     public ConfigLinks configs() {
         return configs;
     }
@@ -246,7 +248,7 @@ public final class Membership implements AutoCloseable {
     /** Runs periodic maintenance, and returns the unreachable peers to contact next. Called every second. */
     private List<PeerAddress> missing() {
         changes.expire();
-        log.withoutForwardSecrecy(links.withoutForwardSecrecy());
+        changes.warnOfOldPeers();
         return search.next(!peers().isEmpty(), links);
     }
 
@@ -261,7 +263,7 @@ public final class Membership implements AutoCloseable {
      * {@link PeerSearch#JOIN_TIMEOUT}. The list is empty if this node is excluded from the cluster.
      */
     public List<PeerAddress> joining() {
-        return olderNamesake().isPresent() ? List.of() : search.joining(links);
+        return olderNamesake().isPresent() ? List.of() : search.joining(links::isUnavailable, System.nanoTime());
     }
 
     private void withdraw() {

@@ -10,8 +10,8 @@ import io.weir.model.NodeId;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,20 +24,18 @@ final class MembershipChanges implements ClusterMessageHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChanges.class);
 
     private final Roster roster;
-    private final Supplier<Set<NodeId>> present;
+    private final Membership membership;
     private final Links links;
     private final FlowLinks flows;
-    private final MembershipLog log;
+    private final Set<NodeId> warned = ConcurrentHashMap.newKeySet();
     final Feed<MembershipEvent> events = new Feed<>();
     final Feed<byte[]> gossips = new Feed<>();
 
-    /** @param present supplies the ids of all alive or suspected members, including this node */
-    MembershipChanges(Roster roster, Supplier<Set<NodeId>> present, Links links, FlowLinks flows, MembershipLog log) {
+    MembershipChanges(Roster roster, Membership membership, Links links, FlowLinks flows) {
         this.roster = roster;
-        this.present = present;
+        this.membership = membership;
         this.links = links;
         this.flows = flows;
-        this.log = log;
     }
 
     @Override
@@ -80,21 +78,47 @@ final class MembershipChanges implements ClusterMessageHandler {
         }
     }
 
-    /** Opens or closes the links to a node after a membership event, and logs the event. Events arrive in order. */
     private void follow(MembershipEvent event) {
-        switch (event) {
-            case MembershipEvent.Joined joined -> flows.to(joined.node(), joined.address());
-            case MembershipEvent.Restarted restarted -> flows.to(restarted.node(), restarted.address());
-            case MembershipEvent.Left left -> flows.left(left.node());
-            case MembershipEvent.Died died -> {
-                flows.dead(died.node(), present.get());
-                links.forget(died.boot(), died.address()); // a crashed host never closes its connections
+        switch (event.change()) {
+            case JOIN, RESTART -> flows.to(event.node(), event.address());
+            case LEAVE -> flows.left(event.node());
+            case DEAD -> {
+                flows.dead(event.node(), membership.present());
+                links.forget(event.boot(), event.address()); // a crashed host never closes its connections
             }
-            case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // The links stay open, because a suspected node may still be alive.
+            case SUSPECT, RECOVER, NAME_TAKEN -> {} // the links stay open, because a suspected node may be alive
+        }
+        log(event);
+        events.tell(event);
+    }
+
+    /** The scalecube library's own log is disabled, as it reports dead peers continuously. */
+    private void log(MembershipEvent event) {
+        String name = membership.nameOf(event.node());
+        switch (event.change()) {
+            case JOIN -> LOG.info("cluster: {} at {} joined", name, event.address());
+            case RESTART -> LOG.info("cluster: {} at {} restarted", name, event.address());
+            case SUSPECT -> LOG.info("cluster: {} does not answer", name);
+            case RECOVER -> LOG.info("cluster: {} answers again", name);
+            case LEAVE -> LOG.info("cluster: {} left", name);
+            case DEAD -> LOG.warn("cluster: {} is dead", name);
+            case NAME_TAKEN ->
+                LOG.warn(
+                        "cluster: the node at {} has the same name, {}, as a live member: it cannot join until that member"
+                                + " is gone",
+                        event.address(),
+                        event.node());
+        }
+    }
+
+    void warnOfOldPeers() {
+        for (NodeId peer : links.withoutForwardSecrecy()) {
+            if (warned.add(peer)) {
+                LOG.warn(
+                        "cluster: {} has an older version, whose links have no forward secrecy: upgrade it; when all are"
+                                + " upgraded, :require-forward-secrecy true refuses such versions",
+                        membership.nameOf(peer));
             }
         }
-        log.write(event);
-        events.tell(event);
     }
 }

@@ -39,7 +39,6 @@ final class PeerSearch {
         missing.seeds(seeds);
     }
 
-    /** Records the address of a peer that has completed a handshake. */
     void met(PeerAddress peer) {
         missing.met(peer);
         missing.expect(address -> aliases.lastOwner(address).equals(peer));
@@ -59,12 +58,8 @@ final class PeerSearch {
         } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
-        joining(links); // called only for its side effect: it starts and resets the join timeouts
+        joining(links::isUnavailable, System.nanoTime()); // only to start and reset the join timeouts
         return missing.next(address -> aliases.leadsToMember(address, System.nanoTime()));
-    }
-
-    List<PeerAddress> joining(Links links) {
-        return joining(links::isUnavailable, System.nanoTime());
     }
 
     /** Returns the expected peers that may be about to join, by their advertised addresses if those are known. */

@@ -1,15 +1,9 @@
 package io.weir.cluster;
 
 import io.weir.cluster.Member.State;
-import io.weir.cluster.MembershipEvent.Died;
-import io.weir.cluster.MembershipEvent.Joined;
-import io.weir.cluster.MembershipEvent.Left;
-import io.weir.cluster.MembershipEvent.NameTaken;
-import io.weir.cluster.MembershipEvent.Recovered;
-import io.weir.cluster.MembershipEvent.Restarted;
-import io.weir.cluster.MembershipEvent.Suspected;
 import io.weir.cluster.link.LinkHandler.Answer;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.engine.Notice.MemberChange;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,15 +23,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * state                event                         next       result
- * none, DEAD, LEFT     added                         ALIVE      Joined
- * ALIVE                suspect                       SUSPECT    Suspected
- * SUSPECT              alive, higher incarnation     ALIVE      Recovered
- * ALIVE, SUSPECT       leaves                        LEFT       Left
- * ALIVE, SUSPECT       removed                       DEAD       Died
- * ALIVE, SUSPECT       added, same address           ALIVE      Restarted: the earlier process is gone
- * ALIVE, SUSPECT       added, other address          unchanged  NameTaken: the new node waits until the name is free
+ * none, DEAD, LEFT     added                         ALIVE      JOIN
+ * ALIVE                suspect                       SUSPECT    SUSPECT
+ * SUSPECT              alive, higher incarnation     ALIVE      RECOVER
+ * ALIVE, SUSPECT       leaves                        LEFT       LEAVE
+ * ALIVE, SUSPECT       removed                       DEAD       DEAD
+ * ALIVE, SUSPECT       added, same address           ALIVE      RESTART: the earlier process is gone
+ * ALIVE, SUSPECT       added, other address          unchanged  NAME_TAKEN: the new node waits until the name is free
  * ALIVE, SUSPECT       removed during a restart      unchanged  none, until the new process is added
- * ALIVE, SUSPECT       restart times out             DEAD       Died
+ * ALIVE, SUSPECT       restart times out             DEAD       DEAD
  * </pre>
  *
  * All other events are ignored. A restart is detected when a new process at the peer's address completes a handshake.
@@ -70,6 +64,10 @@ final class Roster {
             this.since = now;
         }
 
+        MembershipEvent event(MemberChange change) {
+            return new MembershipEvent(change, node, boot, address);
+        }
+
         void become(State next, long now) {
             state = next;
             since = now;
@@ -88,17 +86,17 @@ final class Roster {
         Instance holder = holders.get(node);
         if (holder == null || !holder.state.isPresent()) {
             holders.put(node, next);
-            return List.of(new Joined(node, boot, address));
+            return List.of(next.event(MemberChange.JOIN));
         }
         if (holder.boot.equals(boot)) {
             return List.of();
         }
         if (holder.address.equals(address)) {
             holders.put(node, next);
-            return List.of(new Restarted(node, boot, address));
+            return List.of(next.event(MemberChange.RESTART));
         }
         waiting.put(boot, next);
-        return List.of(new NameTaken(node, address));
+        return List.of(next.event(MemberChange.NAME_TAKEN));
     }
 
     List<MembershipEvent> leaves(UUID boot, long now) {
@@ -139,7 +137,7 @@ final class Roster {
         Instance peer = present(boot);
         if (peer != null) {
             peer.become(end, now);
-            events.add(end == State.LEFT ? new Left(peer.node) : new Died(peer.node, peer.boot, peer.address));
+            events.add(peer.event(end == State.LEFT ? MemberChange.LEAVE : MemberChange.DEAD));
             for (Instance next : waiting.values()) {
                 if (next.node.equals(peer.node)) {
                     waiting.remove(next.boot);
@@ -190,7 +188,7 @@ final class Roster {
         }
         peer.incarnation = incarnation;
         peer.become(State.SUSPECT, now);
-        return List.of(new Suspected(peer.node));
+        return List.of(peer.event(MemberChange.SUSPECT));
     }
 
     List<MembershipEvent> alive(UUID boot, int incarnation, long now) {
@@ -199,7 +197,7 @@ final class Roster {
             peer.incarnation = incarnation;
             if (peer.state == State.SUSPECT) {
                 peer.become(State.ALIVE, now);
-                return List.of(new Recovered(peer.node));
+                return List.of(peer.event(MemberChange.RECOVER));
             }
         }
         return List.of();

@@ -79,9 +79,8 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
         @Override
         public boolean send(NodeId peer, byte[] frame) {
-            return membership
-                    .map(peers -> peers.send(peer, LinkKind.FACTS, frame))
-                    .orElse(false);
+            Membership peers = membership.orElse(null);
+            return peers != null && peers.send(peer, LinkKind.FACTS, frame);
         }
     }
 
@@ -112,7 +111,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /** Starts exchanging target state with the peers, and passing the received state to the engine. */
-    public SharedFacts start(Membership peers, Engine node, LocalChecks localChecks) {
+    public void start(Membership peers, Engine node, LocalChecks localChecks) {
         engine = node::report;
         conditions = () -> node.state().shareableConditions();
         checks = localChecks;
@@ -131,12 +130,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         });
         peers.peers().forEach(peer -> runLocked(() -> exchange.up(peer, readClock())));
         scheduler.loop("facts", () -> awaitAndTick(events, peers, node));
-        return this;
     }
 
     private void awaitAndTick(Subscription<MembershipEvent> events, Membership peers, Engine node)
             throws InterruptedException {
-        events.next(TICK).ifPresent(this::follow);
+        events.next(TICK).ifPresent(event -> runLocked(() -> follow(event)));
         if (events.lost() > lostEvents) {
             lostEvents = events.lost();
             reconcile(peers);
@@ -146,14 +144,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     private void follow(MembershipEvent event) {
-        switch (event) {
-            case MembershipEvent.Joined joined -> runLocked(() -> exchange.up(joined.node(), readClock()));
-            case MembershipEvent.Restarted again -> runLocked(() -> exchange.up(again.node(), readClock()));
-            case MembershipEvent.Left left -> runLocked(() -> exchange.left(left.node(), readClock()));
-            case MembershipEvent.Died died -> runLocked(() -> exchange.died(died.node(), readClock()));
-            case MembershipEvent.Suspected _, MembershipEvent.Recovered _, MembershipEvent.NameTaken _ -> {
-                // A suspected node may still be alive, so the target state that it reported stays valid.
-            }
+        switch (event.change()) {
+            case JOIN, RESTART -> exchange.up(event.node(), readClock());
+            case LEAVE -> exchange.left(event.node(), readClock());
+            case DEAD -> exchange.died(event.node(), readClock());
+            case SUSPECT, RECOVER, NAME_TAKEN -> {} // a suspected node may be alive, so its reports stay valid
         }
     }
 

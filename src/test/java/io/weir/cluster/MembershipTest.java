@@ -2,14 +2,13 @@ package io.weir.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cluster.MembershipEvent.Died;
-import io.weir.cluster.MembershipEvent.Left;
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Scheduler;
 import io.weir.lab.Await;
 import io.weir.model.Cluster.Seed;
@@ -60,12 +59,15 @@ class MembershipTest {
             fabric.kill(3);
             measured("a node that was killed is dead", () -> fabric.agree(1, 2));
             assertThat(events.take(10))
-                    .anyMatch(event -> event instanceof Died && event.node().equals(Fabric.name(3)));
+                    .anyMatch(event ->
+                            event.change() == MemberChange.DEAD && event.node().equals(Fabric.name(3)));
             fabric.start(3);
             measured("it is back", () -> fabric.agree(1, 2, 3));
             fabric.node(2).close();
             measured("a node that stopped has left", () -> fabric.agree(1, 3));
-            assertThat(events.take(10)).contains(new Left(Fabric.name(2)));
+            assertThat(events.take(10))
+                    .anyMatch(event ->
+                            event.change() == MemberChange.LEAVE && event.node().equals(Fabric.name(2)));
             fabric.start(2);
             measured("it is back again", () -> fabric.agree(1, 2, 3));
         }
@@ -119,7 +121,7 @@ class MembershipTest {
                     "the new start is known",
                     () -> fabric.node(1).members().stream()
                             .anyMatch(member -> member.boot().equals(again.boot())));
-            assertThat(events.take(10)).noneMatch(Died.class::isInstance);
+            assertThat(events.take(10)).noneMatch(event -> event.change() == MemberChange.DEAD);
         }
     }
 

@@ -3,15 +3,9 @@ package io.weir.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.Member.State;
-import io.weir.cluster.MembershipEvent.Died;
-import io.weir.cluster.MembershipEvent.Joined;
-import io.weir.cluster.MembershipEvent.Left;
-import io.weir.cluster.MembershipEvent.NameTaken;
-import io.weir.cluster.MembershipEvent.Recovered;
-import io.weir.cluster.MembershipEvent.Restarted;
-import io.weir.cluster.MembershipEvent.Suspected;
 import io.weir.cluster.link.LinkHandler.Answer;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.engine.Notice.MemberChange;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,7 +29,8 @@ class RosterTest {
 
     @Test
     void adding_a_node_twice_causes_only_one_join_event() {
-        assertThat(peers.added(LB2, BOOT, HERE, 0)).containsExactly(new Joined(LB2, BOOT, HERE));
+        assertThat(peers.added(LB2, BOOT, HERE, 0))
+                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, BOOT, HERE));
         assertThat(peers.added(LB2, BOOT, HERE, 0)).isEmpty();
         assertThat(peers.address(LB2)).contains(HERE);
     }
@@ -43,9 +38,10 @@ class RosterTest {
     @Test
     void a_silent_node_is_suspected_until_it_refutes_the_suspicion() {
         peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.suspect(BOOT, 0, 0)).containsExactly(new Suspected(LB2));
+        assertThat(peers.suspect(BOOT, 0, 0))
+                .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT, HERE));
         assertThat(peers.alive(BOOT, 0, 0)).as("said before").isEmpty();
-        assertThat(peers.alive(BOOT, 1, 0)).containsExactly(new Recovered(LB2));
+        assertThat(peers.alive(BOOT, 1, 0)).containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT, HERE));
         assertThat(peers.suspect(BOOT, 0, 0)).as("an old rumour").isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
@@ -76,16 +72,17 @@ class RosterTest {
     @Test
     void a_dead_node_can_join_again() {
         peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.removed(BOOT, 5)).containsExactly(new Died(LB2, BOOT, HERE));
+        assertThat(peers.removed(BOOT, 5)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE));
         assertThat(peers.address(LB2)).isEmpty();
         assertThat(peers.view(12).getFirst().since()).isEqualTo(Duration.ofNanos(7));
-        assertThat(peers.added(LB2, LATER, HERE, 6)).containsExactly(new Joined(LB2, LATER, HERE));
+        assertThat(peers.added(LB2, LATER, HERE, 6))
+                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, LATER, HERE));
     }
 
     @Test
     void a_node_that_left_cleanly_is_not_declared_dead_later() {
         peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.leaves(BOOT, 0)).containsExactly(new Left(LB2));
+        assertThat(peers.leaves(BOOT, 0)).containsExactly(new MembershipEvent(MemberChange.LEAVE, LB2, BOOT, HERE));
         assertThat(peers.removed(BOOT, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.LEFT);
     }
@@ -93,7 +90,8 @@ class RosterTest {
     @Test
     void a_node_that_restarts_at_the_same_address_is_not_declared_dead() {
         peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
+        assertThat(peers.added(LB2, LATER, HERE, 0))
+                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER, HERE));
         assertThat(peers.removed(BOOT, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
@@ -108,20 +106,26 @@ class RosterTest {
         peers.met(LB2, LATER, HERE);
         assertThat(peers.removed(BOOT, 0)).isEmpty();
         assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
-        assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
+        assertThat(peers.added(LB2, LATER, HERE, 0))
+                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER, HERE));
         assertThat(peers.expire(10 * Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
 
         peers.met(LB2, new UUID(0, 3), HERE);
         peers.removed(LATER, 0);
-        assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS + 1)).containsExactly(new Died(LB2, LATER, HERE));
+        assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS + 1))
+                .containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, LATER, HERE));
     }
 
     @Test
     void a_node_with_a_duplicate_name_joins_only_after_the_original_node_dies() {
         peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.added(LB2, LATER, THERE, 0)).containsExactly(new NameTaken(LB2, THERE));
+        assertThat(peers.added(LB2, LATER, THERE, 0))
+                .containsExactly(new MembershipEvent(MemberChange.NAME_TAKEN, LB2, LATER, THERE));
         assertThat(peers.address(LB2)).contains(HERE);
-        assertThat(peers.removed(BOOT, 0)).containsExactly(new Died(LB2, BOOT, HERE), new Joined(LB2, LATER, THERE));
+        assertThat(peers.removed(BOOT, 0))
+                .containsExactly(
+                        new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE),
+                        new MembershipEvent(MemberChange.JOIN, LB2, LATER, THERE));
         assertThat(peers.address(LB2)).contains(THERE);
     }
 
@@ -140,7 +144,7 @@ class RosterTest {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();
-        assertThat(peers.removed(BOOT, 0)).containsExactly(new Died(LB2, BOOT, HERE));
+        assertThat(peers.removed(BOOT, 0)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE));
     }
 
     @Test

@@ -17,7 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Makes all nodes run the same revision of the configuration. Not thread-safe.
@@ -64,8 +63,7 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind a message if this node has not yet fetched some peer's revisions. The message names that peer
-     * @param hasFitPeer whether at least one peer can take over the VIPs. Such a peer is ready, runs a revision, and
-     *     has not refused any revision
+     * @param hasFitPeer whether at least one peer can take over the VIPs
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated
      */
@@ -256,7 +254,7 @@ public final class Agreement {
     }
 
     private void decide(Proposal own, long now) {
-        List<String> silent = names(living.stream().filter(peer -> !own.verdicts.containsKey(peer)));
+        List<String> silent = namesExcept(own.verdicts::containsKey);
         Optional<String> refusal = objection(own);
         if (refusal.isEmpty() && !silent.isEmpty()) {
             if (now < own.deadline) {
@@ -294,8 +292,8 @@ public final class Agreement {
 
     private void conclude(Proposal own, long now) {
         Header revision = own.check.revision().header();
-        List<String> silent = names(peersWithout(status ->
-                status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number()));
+        List<String> silent = peersWithout(status ->
+                status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number());
         if (silent.isEmpty() && !isFetching(now) || now >= own.deadline) {
             List<String> failures = new ArrayList<>();
             replica.refusal()
@@ -337,26 +335,26 @@ public final class Agreement {
 
     public View view() {
         boolean hasRefused = replica.refusal().isPresent();
-        Optional<String> behind = peersWithout(
-                        status -> hasRefused || missing(status).isEmpty())
-                .findFirst()
-                .map(peer -> "the revisions of " + peers.nameOf(peer) + " are not fetched yet");
+        List<String> unfetched =
+                peersWithout(status -> hasRefused || missing(status).isEmpty());
         return new View(
                 replica.history(),
                 replica.running(),
                 replica.refusal(),
                 replica.deadline(),
                 living,
-                behind,
-                statuses.values().stream()
-                        .anyMatch(status ->
-                                status.refused().isEmpty() && !status.running().isEmpty() && !status.isOut()),
+                unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
+                statuses.values().stream().anyMatch(Status::canTakeOver),
                 !hasRefused && peerHasNewerRevision()); // a node that has refused a revision may never catch up
     }
 
-    /** Returns the live peers that have not sent a matching status. */
-    private Stream<NodeId> peersWithout(Predicate<Status> expected) {
-        return living.stream().filter(peer -> !statuses.containsKey(peer) || !expected.test(statuses.get(peer)));
+    /** Names the live peers that have not sent a matching status. */
+    private List<String> peersWithout(Predicate<Status> expected) {
+        return namesExcept(peer -> statuses.containsKey(peer) && expected.test(statuses.get(peer)));
+    }
+
+    private List<String> namesExcept(Predicate<NodeId> excluded) {
+        return living.stream().filter(excluded.negate()).map(peers::nameOf).toList();
     }
 
     private boolean peerHasNewerRevision() {
@@ -364,10 +362,6 @@ public final class Agreement {
         return statuses.values().stream()
                 .flatMap(status -> status.held().stream())
                 .anyMatch(id -> Revision.numberOf(id) > newest);
-    }
-
-    private List<String> names(Stream<NodeId> nodes) {
-        return nodes.map(peers::nameOf).toList();
     }
 
     private static RefusedException refused(String reason) {

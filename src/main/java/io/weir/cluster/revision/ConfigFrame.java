@@ -30,7 +30,12 @@ public sealed interface ConfigFrame {
      * @param isOut whether the node cannot take over a VIP, for example because it is not ready or is leaving
      */
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
-            implements ConfigFrame {}
+            implements ConfigFrame {
+
+        boolean canTakeOver() {
+            return refused.isEmpty() && !running.isEmpty() && !isOut;
+        }
+    }
 
     /** Asks a peer to check a proposed configuration revision. In a dry run, the revision will not be stored. */
     record Check(Revision revision, boolean isDryRun) implements ConfigFrame {}

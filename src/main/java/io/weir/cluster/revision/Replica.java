@@ -177,16 +177,19 @@ public final class Replica {
         if (header.id().equals(running)) {
             return Optional.empty();
         }
-        Optional<Revision> revision = read(header.id());
-        Optional<String> refusal = revision.isEmpty()
-                ? Optional.of("its file is damaged: restart weir to fetch it again")
-                : revision.filter(_ -> !header.id().equals(checked))
-                        .map(unchecked -> runner.check(unchecked, false).refusal())
-                        .filter(error -> !error.isEmpty())
-                        .or(() -> runner.run(revision.get()));
+        Optional<String> refusal = read(header.id())
+                .map(this::checkAndRun)
+                .orElse(Optional.of("its file is damaged: restart weir to fetch it again"));
         checked = "";
         running = refusal.isEmpty() ? header.id() : running;
         return refusal;
+    }
+
+    private Optional<String> checkAndRun(Revision revision) {
+        String refusal = revision.id().equals(checked)
+                ? ""
+                : runner.check(revision, false).refusal();
+        return refusal.isEmpty() ? runner.run(revision) : Optional.of(refusal);
     }
 
     private void tidy() {

@@ -54,7 +54,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 service.exclusion().or(membership::alone),
                 new FactStatus(facts.unsynchronizedPeers(), facts.counts()),
                 service.replication(),
-                promoted(),
+                takenOverFlows(),
                 Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, membership::refused)),
                 membership.withoutForwardSecrecy());
     }
@@ -80,8 +80,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 member.node(), state, member.boot(), member.address().toString(), member.since());
     }
 
-    /** Returns the number of flows taken over from peers. */
-    private long promoted() {
+    private long takenOverFlows() {
         return counts.verdicts().stream()
                 .filter(verdict -> verdict.reason().equals(Reason.PROMOTED.text()))
                 .mapToLong(Verdict::packets)
@@ -156,8 +155,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                     RefusedException.Reason.NOT_NOW,
                     nameOf(node) + " is not a dead node: stop it first, and see 'weir cluster nodes'");
         }
-        byte[] frame = new ConfigFrame.Forget(node).bytes();
-        membership.configs().peers().forEach(peer -> membership.configs().send(peer, frame));
+        membership.configs().peers().forEach(peer -> membership.configs().send(peer, new ConfigFrame.Forget(node)));
     }
 
     @Override

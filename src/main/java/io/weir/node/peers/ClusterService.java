@@ -2,7 +2,6 @@ package io.weir.node.peers;
 
 import io.weir.cluster.AdvertisedAddress;
 import io.weir.cluster.Membership;
-import io.weir.cluster.MembershipEvent;
 import io.weir.cluster.NodeIdFile;
 import io.weir.cluster.NodeNames;
 import io.weir.cluster.SharedFacts;
@@ -34,6 +33,7 @@ import io.weir.node.host.StateDirectory;
 import io.weir.stats.FlowStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,8 +75,9 @@ public final class ClusterService implements AutoCloseable {
         boolean isGenerated = settings.nodeId().isEmpty() && NodeIdFile.isGenerated(self);
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
-        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, this::progress);
-        reportOutWhen(() -> true);
+        LongSupplier progress = () -> flows.map(ReplicationThread::progress).orElse(0L);
+        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, progress);
+        membership.reportStanding(this::standing);
     }
 
     /**
@@ -203,25 +204,24 @@ public final class ClusterService implements AutoCloseable {
     /** While {@code out} is true, this node tells peers that it cannot take a VIP. {@code out} must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
-        membership.reportStanding(() -> new Standing(
-                out.getAsBoolean(),
-                owners(),
-                flows.stream()
-                        .flatMap(thread -> thread.incomplete().stream())
-                        .map(Standing::mark)
-                        .toList()));
     }
 
     boolean isOut() {
         return isOut.getAsBoolean();
     }
 
-    private List<Integer> owners() {
-        return flows.stream()
-                .flatMap(thread -> thread.status().peers().entrySet().stream())
-                .filter(peer -> peer.getValue().shadows() > 0)
-                .map(peer -> Standing.mark(peer.getKey()))
-                .toList();
+    private Standing standing() {
+        boolean out = isOut();
+        List<Integer> owners = new ArrayList<>();
+        List<Integer> incomplete = new ArrayList<>();
+        flows.ifPresent(thread -> {
+            ReplicationStatus status = thread.status();
+            status.peers().keySet().stream()
+                    .filter(peer -> status.shadowsOf(peer) > 0)
+                    .forEach(peer -> owners.add(Standing.mark(peer)));
+            thread.incomplete().forEach(peer -> incomplete.add(Standing.mark(peer)));
+        });
+        return new Standing(out, owners, incomplete);
     }
 
     private Optional<String> takeoverObstacle(NodeId peer) {
@@ -275,10 +275,6 @@ public final class ClusterService implements AutoCloseable {
                 .map(where -> "the node at " + where + " has this node's name and was there before it");
     }
 
-    private long progress() {
-        return flows.map(ReplicationThread::progress).orElse(0L);
-    }
-
     private Optional<String> missing() {
         // Read the joining nodes first, then the members. The reverse order would miss a node that joins in between.
         List<PeerAddress> joining = membership.joining();
@@ -289,11 +285,8 @@ public final class ClusterService implements AutoCloseable {
             return Optional.of("the target state of the peers is not synchronised yet");
         }
         Optional<String> unfetched = revisions.get();
-        if (unfetched.isPresent()) {
+        if (unfetched.isPresent() || flows.isEmpty()) {
             return unfetched;
-        }
-        if (flows.isEmpty()) {
-            return Optional.empty();
         }
         Map<NodeId, ReplicationStatus.Peer> links = replication().peers();
         for (NodeId peer : membership.peers()) {
@@ -302,7 +295,7 @@ public final class ClusterService implements AutoCloseable {
                 return Optional.of("the connections of " + membership.nameOf(peer) + " are not synchronised yet");
             }
         }
-        return membership.present().size() > 1 ? orphans.obstacle() : Optional.empty();
+        return membership.peers().isEmpty() ? Optional.empty() : orphans.obstacle();
     }
 
     private Optional<String> queryOrphans() {
@@ -341,11 +334,10 @@ public final class ClusterService implements AutoCloseable {
     /** Partitions the NAT source ports when a node joins, and passes membership events to API subscribers. */
     public void watchMembers(Scheduler tasks, KernelDataplane dataplane, Consumer<MemberNotice> listener) {
         tasks.consume("members", membership.subscribe(1024), event -> {
-            MemberNotice notice = notice(event);
-            if (notice.change() == MemberChange.JOIN || notice.change() == MemberChange.RESTART) {
-                divideSourcePorts(notice.node(), dataplane);
+            if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {
+                divideSourcePorts(event.node(), dataplane);
             }
-            listener.accept(notice);
+            listener.accept(event.notice());
         });
     }
 
@@ -356,24 +348,8 @@ public final class ClusterService implements AutoCloseable {
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());
-        nodes.add(membership.self());
         nodes.add(joined);
         dataplane.shareSourcePorts(nodes.headSet(membership.self()).size(), nodes.size());
-    }
-
-    static MemberNotice notice(MembershipEvent event) {
-        return switch (event) {
-            case MembershipEvent.Joined(var node, var _, var address) ->
-                new MemberNotice(node, MemberChange.JOIN, "at " + address);
-            case MembershipEvent.Restarted(var node, var _, var address) ->
-                new MemberNotice(node, MemberChange.RESTART, "at " + address);
-            case MembershipEvent.Suspected(var node) -> new MemberNotice(node, MemberChange.SUSPECT, "");
-            case MembershipEvent.Recovered(var node) -> new MemberNotice(node, MemberChange.RECOVER, "");
-            case MembershipEvent.Left(var node) -> new MemberNotice(node, MemberChange.LEAVE, "");
-            case MembershipEvent.Died(var node, var _, var _) -> new MemberNotice(node, MemberChange.DEAD, "");
-            case MembershipEvent.NameTaken(var node, var address) ->
-                new MemberNotice(node, MemberChange.NAME_TAKEN, "by the node at " + address);
-        };
     }
 
     /** A prepared reload. {@code change} has the old and new key names, if the keys or their order have changed. */

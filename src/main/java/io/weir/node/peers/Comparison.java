@@ -74,10 +74,10 @@ final class Comparison implements AutoCloseable {
                 .sorted()
                 .toList();
         peers.forEach(peer -> links.send(
-                peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions(), roles).bytes()));
+                peer, new ConfigFrame.Serves(fingerprint, present.settings().revisions(), roles)));
         Map<String, String> lists = listings.update(discovery.sources(), discovery.listings(), peers, now());
         if (!lists.isEmpty()) {
-            peers.forEach(peer -> links.send(peer, new ConfigFrame.Discovers(lists).bytes()));
+            peers.forEach(peer -> links.send(peer, new ConfigFrame.Discovers(lists)));
         }
     }
 
@@ -102,7 +102,7 @@ final class Comparison implements AutoCloseable {
         switch (frame) {
             case ConfigFrame.Serves serves -> peerReports.put(from, serves);
             case ConfigFrame.Discovers discovers -> listings.received(from, discovers.lists(), now());
-            case ConfigFrame.Show _ -> links.send(from, new ConfigFrame.Served(text()).bytes());
+            case ConfigFrame.Show _ -> links.send(from, new ConfigFrame.Served(text()));
             case ConfigFrame.Served(String text) ->
                 Optional.ofNullable(pendingRequests.remove(from)).ifPresent(waiting -> waiting.complete(text));
             default -> {}
@@ -147,7 +147,7 @@ final class Comparison implements AutoCloseable {
     /** Returns how the peer's configuration differs from this node's, or empty if the peer does not respond. */
     private Optional<List<Change>> difference(NodeId peer) {
         CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
-        String peerText = links.send(peer, new ConfigFrame.Show().bytes())
+        String peerText = links.send(peer, new ConfigFrame.Show())
                 ? answer.completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .join()
                 : "";

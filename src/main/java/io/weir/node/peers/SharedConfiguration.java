@@ -72,14 +72,12 @@ public final class SharedConfiguration implements AutoCloseable {
         revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> unfetched(service))));
     }
 
-    private void received(NodeId from, byte[] bytes) {
-        ConfigFrame.read(bytes).ifPresent(frame -> {
-            if (frame instanceof ConfigFrame.Forget(NodeId dead)) {
-                membership.ifPresent(members -> members.forget(dead));
-            }
-            comparison.ifPresent(present -> present.received(from, frame));
-            revisions.ifPresent(present -> present.received(from, frame));
-        });
+    private void received(NodeId from, ConfigFrame frame) {
+        if (frame instanceof ConfigFrame.Forget(NodeId dead)) {
+            membership.ifPresent(members -> members.forget(dead));
+        }
+        comparison.ifPresent(present -> present.received(from, frame));
+        revisions.ifPresent(present -> present.received(from, frame));
     }
 
     private Optional<String> unfetched(RevisionService service) {
@@ -101,7 +99,7 @@ public final class SharedConfiguration implements AutoCloseable {
 
         @Override
         public boolean send(NodeId peer, ConfigFrame frame) {
-            return membership.orElseThrow().configs().send(peer, frame.bytes());
+            return membership.orElseThrow().configs().send(peer, frame);
         }
 
         @Override
@@ -181,7 +179,7 @@ public final class SharedConfiguration implements AutoCloseable {
         Cluster.Seed seed = new Cluster.Seed(self.host(), self.port());
         String welcome = keys + "\0" + SharedText.forPeer(text, written.settings(), seed, KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
-                + membership.orElseThrow().configs().invite(welcome.getBytes(StandardCharsets.UTF_8))
+                + membership.orElseThrow().invitations().offer(welcome.getBytes(StandardCharsets.UTF_8))
                 + RoutedSources.placeholders(settings.sourceNetworks());
     }
 

@@ -3,13 +3,6 @@ package io.weir.node.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.MembershipEvent;
-import io.weir.cluster.MembershipEvent.Died;
-import io.weir.cluster.MembershipEvent.Joined;
-import io.weir.cluster.MembershipEvent.Left;
-import io.weir.cluster.MembershipEvent.NameTaken;
-import io.weir.cluster.MembershipEvent.Recovered;
-import io.weir.cluster.MembershipEvent.Restarted;
-import io.weir.cluster.MembershipEvent.Suspected;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Notice.MemberNotice;
@@ -28,18 +21,27 @@ class MemberNoticesTest {
 
     static Stream<Arguments> events() {
         return Stream.of(
-                Arguments.of(new Joined(NODE, BOOT, HERE), MemberChange.JOIN, "at 192.0.2.2:7946"),
-                Arguments.of(new Restarted(NODE, BOOT, HERE), MemberChange.RESTART, "at 192.0.2.2:7946"),
-                Arguments.of(new Suspected(NODE), MemberChange.SUSPECT, ""),
-                Arguments.of(new Recovered(NODE), MemberChange.RECOVER, ""),
-                Arguments.of(new Left(NODE), MemberChange.LEAVE, ""),
-                Arguments.of(new Died(NODE, BOOT, HERE), MemberChange.DEAD, ""),
-                Arguments.of(new NameTaken(NODE, HERE), MemberChange.NAME_TAKEN, "by the node at 192.0.2.2:7946"));
+                Arguments.of(
+                        new MembershipEvent(MemberChange.JOIN, NODE, BOOT, HERE),
+                        MemberChange.JOIN,
+                        "at 192.0.2.2:7946"),
+                Arguments.of(
+                        new MembershipEvent(MemberChange.RESTART, NODE, BOOT, HERE),
+                        MemberChange.RESTART,
+                        "at 192.0.2.2:7946"),
+                Arguments.of(new MembershipEvent(MemberChange.SUSPECT, NODE, BOOT, HERE), MemberChange.SUSPECT, ""),
+                Arguments.of(new MembershipEvent(MemberChange.RECOVER, NODE, BOOT, HERE), MemberChange.RECOVER, ""),
+                Arguments.of(new MembershipEvent(MemberChange.LEAVE, NODE, BOOT, HERE), MemberChange.LEAVE, ""),
+                Arguments.of(new MembershipEvent(MemberChange.DEAD, NODE, BOOT, HERE), MemberChange.DEAD, ""),
+                Arguments.of(
+                        new MembershipEvent(MemberChange.NAME_TAKEN, NODE, BOOT, HERE),
+                        MemberChange.NAME_TAKEN,
+                        "by the node at 192.0.2.2:7946"));
     }
 
     @ParameterizedTest
     @MethodSource("events")
     void each_membership_event_maps_to_its_notice(MembershipEvent event, MemberChange change, String detail) {
-        assertThat(ClusterService.notice(event)).isEqualTo(new MemberNotice(NODE, change, detail));
+        assertThat(event.notice()).isEqualTo(new MemberNotice(NODE, change, detail));
     }
 }
