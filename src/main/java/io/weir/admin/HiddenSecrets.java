@@ -28,7 +28,7 @@ public final class HiddenSecrets {
         return shown;
     }
 
-    /** Copies the secrets that {@code tree} lacks from the running configuration. A null removes a secret. */
+    /** Copies missing secrets from the running configuration. A caller removes a secret by setting it to null. */
     public static Object keep(Object tree, Desired running) {
         Map<String, Object> known = ConfigTree.of(running);
         return complete(tree, path -> find(known, List.of(path.split("\\."))));

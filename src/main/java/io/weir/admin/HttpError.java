@@ -116,7 +116,8 @@ public final class HttpError extends RuntimeException {
         List<String> known = MappedList.of(proxies, one -> one.proxy().name());
         if (refused.target().isPresent()) {
             known = proxies.stream()
-                    .filter(one -> refused.proxy().stream().allMatch(one.proxy().name()::equals))
+                    .filter(one ->
+                            refused.proxy().map(one.proxy().name()::equals).orElse(true))
                     .flatMap(ProxyStatus::endpoints)
                     .map(Endpoint::toString)
                     .distinct()

@@ -97,7 +97,7 @@ public record ManagedNode(
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /** {@code source} selects a source route, and {@code hostname} an SNI route. Default: the default group. */
+        /** {@code source} or {@code hostname} selects a route. If both are empty, the default group is changed. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 

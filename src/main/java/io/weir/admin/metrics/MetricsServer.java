@@ -52,7 +52,7 @@ public final class MetricsServer implements AutoCloseable {
         LOG.info("metrics: {}", url);
     }
 
-    /** Keeps slow clients from occupying all connections: closes each after a timeout, unless it makes progress. */
+    /** Closes a connection after a timeout unless it makes progress, so that slow clients cannot block others. */
     private record Lifetime(Server server, Duration timeout) implements Connection.Listener {
 
         @Override

@@ -49,8 +49,8 @@ final class MonotonicCounts<K, S> {
         private Map<S, long[]> last = Map.of();
 
         /**
-         * False for a target that was only discovered from a file or an SRV record. The flag is never cleared, because
-         * a target that is removed from the configuration stays in the metrics until its connections end.
+         * Whether the key was ever configured, rather than only discovered from a file or an SRV record. The flag is
+         * never cleared, because a removed target stays in the metrics until its connections end.
          */
         private boolean wasConfigured;
 

@@ -175,7 +175,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** Scrapes keep the result. For the usual single entry, {@code Map.copyOf} needs a fifth of a HashMap's memory. */
+    /** The result stays in memory. With one entry, as is usual, {@code Map.copyOf} needs 1/5 of a HashMap's space. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

@@ -139,7 +139,7 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /** @param omitted the failures since the node started that the data path's rate limit did not record */
+    /** @param omitted the failures since the start that were not recorded, because of the data path's rate limit */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 
     public record CountView(long count) {}
@@ -220,7 +220,9 @@ public record ConnectionRoutes(ManagedNode node) {
         int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
         Page page = oneAtATime(() -> node.connections().list(filter, after, limit));
         List<ConnectionView> views = new ArrayList<>(page.connections().size());
-        page.connections().forEach(entry -> views.add(view(entry, page.source(views.size()))));
+        for (int i = 0; i < page.connections().size(); i++) {
+            views.add(view(page.connections().get(i), page.source(i)));
+        }
         return new PageView(views, page.next().map(Cursor::toString));
     }
 

@@ -264,7 +264,10 @@ public final class EventStreams implements AutoCloseable {
      */
     static final class RouteBacklog implements AutoCloseable {
 
-        /** Unsent changes keep old configurations in memory, so a longer backlog is discarded at the next change. */
+        /**
+         * The maximum number of unsent changes, which keep old configurations in memory. A longer backlog is discarded
+         * when the next change arrives.
+         */
         static final int MAX_BEHIND = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;

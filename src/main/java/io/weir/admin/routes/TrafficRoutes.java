@@ -64,8 +64,7 @@ public final class TrafficRoutes {
     public record ProxyTrafficView(String proxyName, long opened, VolumeView volume) {}
 
     /**
-     * @param targetId the target's address and port; null if the connections failed before a target
-     *     was chosen
+     * @param targetId the target's address and port; null if the connections failed before a target was chosen
      * @param failure the kind of failure, named as in the metric {@code lb_failed_connections_total}
      */
     public record FailureView(

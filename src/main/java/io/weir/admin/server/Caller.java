@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
-/** The sender of a request. {@code address} is the socket's, because anyone can forge X-Forwarded-For. */
+/** The sender of a request. The address comes from the socket, because anyone can forge X-Forwarded-For. */
 record Caller(IpAddress address, Function<String, Optional<String>> headers) {
 
     static Caller of(Context context) {

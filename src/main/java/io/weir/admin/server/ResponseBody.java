@@ -26,7 +26,7 @@ final class ResponseBody extends OutputStream {
     /** The minimum size of a body that is worth compressing. */
     private static final int LARGE = 8 << 10;
 
-    /** The limit for a whole response. A very slow client avoids the idle timeout, and keeps heap reserved. */
+    /** The time limit for a whole response. Otherwise a very slow client could keep heap reserved indefinitely. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Context context;

@@ -16,6 +16,7 @@ import io.weir.model.Settings;
 import io.weir.model.Subscription;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,7 +32,7 @@ record EngineCircuits(Engine engine, Commands commands) implements Circuits {
             boolean enabled = proxy.proxy().circuitBreaker(settings).enabled();
             proxy.proxyTargets().forEach(target -> reports.add(report(target, enabled, conditions.circuit(target))));
         }
-        return List.copyOf(reports);
+        return Collections.unmodifiableList(reports);
     }
 
     private CircuitReport report(ProxyTarget target, boolean enabled, CircuitStatus status) {

@@ -63,7 +63,7 @@ public class EngineOperations implements Operations {
         this(other.engine, other.probes, other.commands.store());
     }
 
-    /** Returns the configuration that {@link #replace} would produce, or throws its refusal. Changes nothing. */
+    /** A dry run of {@link #replace}: returns the resulting configuration, or throws RefusedException. */
     public Desired trial(Desired desired) {
         return outcome(resolve(names(desired)), new Event.Replace(desired));
     }

@@ -94,7 +94,7 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** Moves the smallest cursors (at least 1) to new memory, frees the old memory, and returns the largest kept. */
+    /** Moves the {@code count} (1 or more) smallest cursors to new memory and drops the rest. Returns the last kept. */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;

@@ -122,7 +122,7 @@ final class ProxyGroups {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }
 
-    /** Describes the first temporary weight: in slow start, with a half-open circuit, or while all targets fail. */
+    /** Returns a message about the first target that has a temporary weight, for example during slow start. */
     Optional<String> temporaryWeight() {
         return status.allTargets()
                 .filter(target -> target.reason() instanceof Reason.Recovering

@@ -22,7 +22,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Sets weights that prefer the underloaded targets, and waits until the data path has them. Returns any error. */
+    /** Prefers the underloaded targets, and waits for the data path. Returns an error message on failure. */
     Optional<String> update() {
         pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
         return install(new Steering(pools.stream()
@@ -30,7 +30,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
     }
 
-    /** Restores the normal weights. Returns any error, after which the temporary weights may still be in use. */
+    /** Restores the normal weights. If it returns an error message, the temporary weights may still be in use. */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);

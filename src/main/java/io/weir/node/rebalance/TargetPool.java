@@ -69,7 +69,7 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /** Whether the wait can end: all reset clients have reconnected, or every target has its share. */
+    /** Whether all clients that were reset have reconnected, or every target has its share of connections. */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
