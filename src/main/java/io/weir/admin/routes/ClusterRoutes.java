@@ -35,24 +35,24 @@ public record ClusterRoutes(ManagedNode node) {
     List<Route> routes() {
         Cluster cluster = node.cluster();
         ManagedNode.Standby standby = node.standby();
+        Shape nodesById = new Shape.MapOf(Shape.of(ClusterNodeView.class));
         return List.of(
                 Route.get("cluster/status", "Get the cluster status")
                         .returns(ClusterView.class, _ -> ClusterViews.status(cluster)),
                 Route.get("cluster/nodes", "List the cluster's nodes by id")
-                        .answers(new Shape.MapOf(Shape.of(ClusterNodeView.class)))
-                        .by(request -> RouteResponse.ok(ClusterViews.nodes(cluster, node.peerRoles()))),
+                        .returns(nodesById, _ -> ClusterViews.nodes(cluster, node.peerRoles())),
                 Route.delete(
                                 "cluster/nodes/{node}",
                                 "Forget a node that is dead or has left, on this node and its running peers")
                         .pathParameter("node", "the node's name or id")
-                        .by(this::forget),
+                        .performs(this::forget),
                 Route.get("cluster/sync", "Get the synchronization state of each peer")
                         .returns(ClusterSyncView.class, _ -> ClusterViews.sync(cluster.status())),
                 Route.post("cluster/sync", "Synchronize with all peers now, and wait for the result")
                         .returns(Done.class, _ -> synchronize()),
                 Route.post("cluster/broadcast", "Set a target's state on all nodes, overriding their checks")
                         .takes("FactRequest")
-                        .by(this::broadcast),
+                        .performs(this::broadcast),
                 Route.get("standby", "Whether the node is in standby")
                         .returns(StandbyView.class, _ -> new StandbyView(standby.isOn())),
                 Route.post(
@@ -60,9 +60,9 @@ public record ClusterRoutes(ManagedNode node) {
                                 "Hand the VIPs over and stay in standby, even after a reboot; 409 if no node can take over")
                         .query("force", "hand over even if no other node can take over the connections", boolean.class)
                         .returns(Done.class, this::enterStandby),
-                Route.delete("standby", "Leave standby").by(request -> {
+                Route.delete("standby", "Leave standby").performs(_ -> {
                     standby.end();
-                    return RouteResponse.done("this node returns to service as soon as it is ready");
+                    return "this node returns to service as soon as it is ready";
                 }));
     }
 
@@ -75,7 +75,7 @@ public record ClusterRoutes(ManagedNode node) {
         return new Done(obstacle.isEmpty(), "this node is in standby, " + result);
     }
 
-    private RouteResponse forget(Request request) {
+    private String forget(Request request) {
         Cluster cluster = node.cluster();
         String name = request.path("node");
         List<ClusterNode> named = cluster.status().nodes().stream()
@@ -92,11 +92,11 @@ public record ClusterRoutes(ManagedNode node) {
         List<ClusterNode> gone =
                 named.stream().filter(one -> !one.state().isPresent()).toList();
         (gone.isEmpty() ? named : gone).forEach(one -> cluster.forget(one.node()));
-        return RouteResponse.done(name
-                + " is forgotten; if it is among the :seeds and will not be replaced, take it out of each node's file");
+        return name
+                + " is forgotten; if it is among the :seeds and will not be replaced, take it out of each node's file";
     }
 
-    private RouteResponse broadcast(Request request) {
+    private String broadcast(Request request) {
         Fields fields = request.fields();
         String proxy = fields.requiredText("proxy", "write the name of a proxy");
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
@@ -117,8 +117,8 @@ public record ClusterRoutes(ManagedNode node) {
             default -> new Decision.Undrained(target);
         };
         node.cluster().broadcast(decision);
-        return RouteResponse.done("reported to all nodes that " + target.endpoint() + " of " + proxy + " is " + fact)
-                .about(target + " is " + fact);
+        request.setLogSubject(target + " is " + fact);
+        return "reported to all nodes that " + target.endpoint() + " of " + proxy + " is " + fact;
     }
 
     private Done synchronize() {

@@ -1,5 +1,8 @@
 package io.weir.admin.routes;
 
+import static io.weir.admin.routes.RevisionRoutes.DRY_RUN;
+import static io.weir.admin.routes.RevisionRoutes.withDryRun;
+
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
@@ -13,8 +16,6 @@ import java.util.stream.Stream;
 
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
-
-    private static final String DRY_RUN = "dry-run";
 
     /** The result of a reload. In a dry run, {@code changes} lists the changes that would be made. */
     public record ReloadView(boolean success, String message, List<Change> changes) {}
@@ -39,26 +40,22 @@ public record ConfigRoutes(ManagedNode node) {
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "Get the running configuration, without secrets")
-                .answers(new Shape.Config("Configuration"))
-                .by(request -> RouteResponse.ok(tree(request))));
+                .returns(new Shape.Config("Configuration"), this::tree));
         node.reload().ifPresent(reload -> routes.addAll(reloadRoutes(reload)));
         return routes;
     }
 
     private static List<Route> reloadRoutes(ManagedNode.Reload reload) {
         return List.of(
-                Route.post("reload", "Reload the configuration file atomically")
-                        .query(DRY_RUN, "only report what would change", boolean.class)
-                        .returns(ReloadView.class, request -> {
-                            request.admitReload();
-                            return answer(reload.file(request.flag(DRY_RUN)));
-                        }),
-                Route.post("config", "Apply a configuration in the format of GET, until the next reload")
-                        .query(DRY_RUN, "only report what would change", boolean.class)
+                withDryRun("reload", "Reload the configuration file atomically").returns(ReloadView.class, request -> {
+                    request.reserve().forReload();
+                    return answer(reload.file(request.flag(DRY_RUN)));
+                }),
+                withDryRun("config", "Apply a configuration in the format of GET, until the next reload")
                         .takes("Configuration")
                         .returns(ReloadView.class, request -> {
                             Object body = request.body();
-                            request.admitReload();
+                            request.reserve().forReload();
                             return answer(reload.sent(body, request.flag(DRY_RUN)));
                         }));
     }

@@ -230,7 +230,7 @@ public record ConnectionRoutes(ManagedNode node) {
         ConnectionFilter filter = filter(request);
         Cursor after = request.query("after", Cursor::parse).orElse(START);
         int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
-        request.admitConnections(limit); // the other pages are small enough to need no reservation
+        request.reserve().forConnections(limit); // the other pages are small enough to need no reservation
         Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
         return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
     }

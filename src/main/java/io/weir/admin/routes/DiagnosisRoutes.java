@@ -94,8 +94,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                         .query("client", "filter by client prefix")
                         .query("proxy", "filter by proxy")
                         .query("target", "filter by target, with or without a port")
-                        .answers(new Shape.Events(Shape.of(PacketView.class)))
-                        .by(this::trace));
+                        .streams(PacketView.class, this::trace));
     }
 
     private Explanation explain(Request request) {
@@ -117,7 +116,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         return node.diagnosis().explain(question, node.cluster()::nameOf, node.rebalances()::steering);
     }
 
-    private RouteResponse trace(Request request) {
+    private RouteResponse.Stream trace(Request request) {
         Optional<String> proxy = request.query("proxy");
         proxy.ifPresent(node::proxy);
         Supplier<Optional<Integer>> number =
@@ -125,13 +124,13 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         Optional<Endpoint> target = request.query("target", TargetName::address);
         target.ifPresent(this::requireTarget);
         Inspection.Filter filter = new Inspection.Filter(request.query("client", Cidr::parse), number.get(), target);
-        return RouteResponse.ok((RouteResponse.Stream) response -> {
+        return response -> {
             Optional<Inspection.Trace> started = node.diagnosis().inspection().trace(filter);
             try (Inspection.Trace trace = started.orElseThrow(
                     () -> HttpError.notNow("another trace is running on this node; stop it first"))) {
                 pump(trace, () -> number.get().equals(filter.proxy()), EventStreams.begin(response));
             }
-        });
+        };
     }
 
     private void requireTarget(Endpoint wanted) {

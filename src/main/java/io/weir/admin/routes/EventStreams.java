@@ -69,8 +69,7 @@ public final class EventStreams implements AutoCloseable {
                                 "kinds",
                                 "comma-separated kinds of events: " + String.join(", ", EventView.KINDS)
                                         + "; default: all except " + EventView.DNS + " and " + EventView.CONNECTIONS)
-                        .answers(new Shape.Events(Shape.of(EventView.class)))
-                        .by(request -> RouteResponse.ok(stream(request))));
+                        .streams(EventView.class, this::stream));
     }
 
     /** Starts a thread that records recent events. The thread also discards the queues of stalled clients. */

@@ -15,28 +15,28 @@ record InterfaceRoutes(ManagedNode node) {
                         .returnsList(InterfaceView.class, _ -> all()),
                 Route.post("interfaces", "Attach the data path to interfaces")
                         .takes(Shape.of(InterfacesView.class))
-                        .answers(Shape.listOf(InterfaceView.class))
-                        .by(this::attach),
+                        .returnsList(InterfaceView.class, this::attach),
                 Route.delete("interfaces/{name}", "Detach the data path from an interface")
                         .pathParameter("name", "the interface's name")
-                        .by(this::detach));
+                        .performs(this::detach));
     }
 
     private List<InterfaceView> all() {
         return node.operations().interfaces().list().stream().map(Views::of).toList();
     }
 
-    private RouteResponse attach(Request request) {
+    private List<InterfaceView> attach(Request request) {
         Fields fields = request.fields();
         List<String> names = fields.texts("interfaces", "write a list of interface names, at least one");
         fields.close();
         node.operations().interfaces().attach(names);
-        return RouteResponse.ok(all()).about(String.join(", ", names));
+        request.setLogSubject(String.join(", ", names));
+        return all();
     }
 
-    private RouteResponse detach(Request request) {
+    private String detach(Request request) {
         String name = request.path("name");
         node.operations().interfaces().detach(List.of(name));
-        return RouteResponse.done("the data path is detached from " + name + " until it is attached again");
+        return "the data path is detached from " + name + " until it is attached again";
     }
 }

@@ -4,6 +4,7 @@ package io.weir.admin.routes;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
@@ -29,16 +30,15 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     List<Route> routes() {
-        return Stream.of(
-                        weighted(Route.post(PATH, "Add a target, as a revision"))
-                                .by(request -> change(request, this::add)),
-                        weighted(Route.put(PATH, "Change a target's weight, as a revision"))
-                                .by(request -> change(request, this::setWeight)),
-                        Route.delete(PATH, "Remove a target, as a revision")
-                                .by(request -> change(request, this::remove)))
-                .map(route -> route.pathParameter("target", "the target as written in the file, or its :name")
-                        .answers(Shape.of(RevisionRoutes.RevisionResultView.class)))
-                .toList();
+        return List.of(
+                editing(weighted(Route.post(PATH, "Add a target, as a revision")), this::add),
+                editing(weighted(Route.put(PATH, "Change a target's weight, as a revision")), this::setWeight),
+                editing(Route.delete(PATH, "Remove a target, as a revision"), this::remove));
+    }
+
+    private Route editing(Route route, Edit edit) {
+        return route.pathParameter("target", "the target as written in the file, or its :name")
+                .returns(RevisionResultView.class, request -> change(request, edit));
     }
 
     private static Route weighted(Route route) {
@@ -46,9 +46,9 @@ record OneTargetRoutes(ManagedNode node) {
         return route.query("weight", meaning, int.class);
     }
 
-    private RouteResponse change(Request request, Edit edit) {
+    private RevisionResultView change(Request request, Edit edit) {
         String name = request.path("name");
-        return RevisionRoutes.answer(RevisionRoutes.of(node).change(before -> {
+        return RevisionRoutes.answer(request, RevisionRoutes.of(node).change(before -> {
             Proxy proxy = before.proxies().stream()
                     .filter(one -> one.name().equals(name))
                     .findFirst()

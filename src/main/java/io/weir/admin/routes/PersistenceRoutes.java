@@ -48,7 +48,7 @@ public record PersistenceRoutes(ManagedNode node) {
     private StoredClientsView list(Request request) {
         int limit = request.wholeQuery("limit", 1, MAX_LISTED).orElse(LISTED);
         Persistence.Filter filter = filter(request);
-        request.admitRows();
+        request.reserve().forAllTargets();
         List<Persistence.Entry> entries = node.persistence().list(filter);
         return new StoredClientsView(
                 entries.size(),

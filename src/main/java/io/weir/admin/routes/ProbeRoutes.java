@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.TargetViews;
@@ -61,8 +60,7 @@ public record ProbeRoutes(ManagedNode node) {
                         .returns(NameView.class, this::resolve),
                 Route.post("checks", "Check any address once, without applying the result")
                         .takes("CheckRequest")
-                        .answers(Shape.of(CheckView.class))
-                        .by(this::checkOnce));
+                        .returns(CheckView.class, this::checkOnce));
     }
 
     private CheckView check(Request request) {
@@ -97,10 +95,10 @@ public record ProbeRoutes(ManagedNode node) {
                 status.refused());
     }
 
-    private RouteResponse checkOnce(Request request) {
+    private CheckView checkOnce(Request request) {
         Probe probe = probe(request.body());
-        return RouteResponse.ok(view(node.operations().health().once(probe)))
-                .about(probe.target().toString());
+        request.setLogSubject(probe.target().toString());
+        return view(node.operations().health().once(probe));
     }
 
     private Probe probe(Object body) {
@@ -113,7 +111,7 @@ public record ProbeRoutes(ManagedNode node) {
         Optional<String> proxy = text(keys, "proxy");
         Probe base =
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
-        HealthCheck check = ConfigCodec.checked(() -> ConfigParts.healthCheck(keys, base.check()));
+        HealthCheck check = ConfigParts.healthCheck(keys, base.check());
         if (check.type() == Type.COMMAND) {
             throw HttpError.invalid(
                     "type", "a command check runs only for a configured target: POST to that target's check path");

@@ -32,15 +32,14 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
                 Route.post(PATH, "Reset surplus connections, with progress as server-sent events; disconnect to stop")
                         .query("rate", rate, int.class)
                         .query("max-resets", "the maximum number of resets; default: the whole surplus", int.class)
-                        .answers(new Shape.Events(Shape.of(RebalanceView.class)))
-                        .by(this::rebalance));
+                        .streams(RebalanceView.class, this::rebalance));
     }
 
-    private RouteResponse rebalance(Request request) {
+    private RouteResponse.Stream rebalance(Request request) {
         String proxy = node.proxy(request.path("name")).proxy().name();
         int rate = request.wholeQuery("rate", 1, Rebalances.MAX_RATE).orElse(Rebalances.DEFAULT_RATE);
         int maxResets = request.wholeQuery("max-resets", 0, MAX_RESETS).orElse(MAX_RESETS);
-        return RouteResponse.ok((RouteResponse.Stream) response -> {
+        return response -> {
             RunningRebalance rebalance = node.rebalances().start(proxy, rate, maxResets);
             try {
                 pump(rebalance, EventStreams.begin(response));
@@ -49,7 +48,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
             } finally {
                 rebalance.stop("the request was aborted");
             }
-        });
+        };
     }
 
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {

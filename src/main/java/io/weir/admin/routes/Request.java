@@ -3,12 +3,10 @@ package io.weir.admin.routes;
 import static java.util.Objects.requireNonNullElse;
 
 import io.javalin.http.Context;
-import io.javalin.http.HandlerType;
 import io.weir.admin.HttpError;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.ApiJson;
 import io.weir.model.Heap;
-import io.weir.model.HeapShare;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,8 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** An HTTP request as handlers see it. Closing the request releases the heap memory that was reserved for it. */
-public final class Request implements AutoCloseable {
+/** An HTTP request as handlers see it, with the caller's rights and the heap memory that is reserved for it. */
+public record Request(Context context, Access rights, RequestMemoryLimits.Reservation reserve) {
 
     /** The body size limit, which is enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
@@ -37,48 +35,31 @@ public final class Request implements AutoCloseable {
     /** Bodies up to this size need no reservation of heap memory, so they never wait behind large uploads. */
     private static final int SMALL_BODY = 4 << 10;
 
-    private static final String RIGHTS = "rights";
+    private static final String SUBJECT = "log-subject";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final Context context;
-    private final RequestMemoryLimits admission;
-    private final List<HeapShare.Lease> leases = new ArrayList<>();
-
-    public Request(Context context, RequestMemoryLimits admission) {
-        this.context = context;
-        this.admission = admission;
+    /** Describes the change for the log. Needed only if the request's path does not describe it. */
+    void setLogSubject(String subject) {
+        context.attribute(SUBJECT, subject);
     }
 
-    /** Waits until no other request is reloading the configuration. Throws {@link HttpError} on timeout. */
-    void admitReload() {
-        leases.add(admission.reload());
+    public Optional<String> logSubject() {
+        return Optional.ofNullable(context.attribute(SUBJECT));
     }
 
-    /** Waits for heap memory for a response that lists all targets. Throws {@link HttpError} on timeout. */
-    void admitRows() {
-        leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
-    }
-
-    /** Like {@link #admitRows()}, but for a response that lists this many connections. */
-    void admitConnections(int count) {
-        leases.add(admission.connections(count));
-    }
-
-    @Override
-    public void close() {
-        leases.forEach(HeapShare.Lease::close);
-    }
-
-    public static void setRights(Context context, Access rights) {
-        context.attribute(RIGHTS, rights);
+    /** Sets the Location header and the log subject for a new resource, and returns the resource's view. */
+    <T> T created(T view, String path) {
+        context.header("Location", Route.API + path);
+        setLogSubject("created " + Route.API + path);
+        return view;
     }
 
     boolean may(Access access) {
-        return context.attribute(RIGHTS) instanceof Access rights && rights.compareTo(access) >= 0;
+        return rights.compareTo(access) >= 0;
     }
 
     /** The author to record in a configuration revision: the caller's unverified user name and IP address. */
-    String author() {
+    public String author() {
         String user = requireNonNullElse(context.header("X-Weir-User"), "");
         return (user.matches("[!-~]{1,64}") ? user : "the admin API") + " from " + context.ip();
     }
@@ -184,7 +165,7 @@ public final class Request implements AutoCloseable {
             if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
                 long waitingSince = System.nanoTime();
                 long length = context.req().getContentLengthLong();
-                leases.add(admission.body(length < 0 ? maxBytes : Math.min(length, maxBytes)));
+                reserve.forBody(length < 0 ? maxBytes : Math.min(length, maxBytes));
                 start += System.nanoTime() - waitingSince;
             }
             body.write(part, 0, read);

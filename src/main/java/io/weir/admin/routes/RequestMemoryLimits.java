@@ -5,11 +5,13 @@ import io.weir.engine.Snapshot;
 import io.weir.model.Heap;
 import io.weir.model.HeapShare;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
  * Limits the heap used by all requests together. Each kind of request has its own budget, so that read requests cannot
- * delay write requests. To avoid deadlock, reserve memory in this order: {@link #body}, {@link #reload}, {@link #rows}.
+ * delay write requests. To avoid deadlock, reserve memory in this order: for the body, for a reload, for the response.
  */
 public final class RequestMemoryLimits {
 
@@ -32,31 +34,46 @@ public final class RequestMemoryLimits {
         this.snapshots = snapshots;
     }
 
-    HeapShare.Lease body(long length) {
-        return take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
-    }
+    /** The memory of one request. Each method waits for free memory, and throws {@link HttpError} on timeout. */
+    public final class Reservation implements AutoCloseable {
+        private final List<HeapShare.Lease> leases = new ArrayList<>();
 
-    /** Reserves the whole heap budget for reloads, because the size of the new configuration is not known yet. */
-    HeapShare.Lease reload() {
-        return take(reloads, Heap.LIMIT, "reloads");
-    }
+        void forBody(long length) {
+            take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
+        }
 
-    /** Reserves heap for a response that lists all targets. Responses to changes have a separate budget. */
-    HeapShare.Lease rows(boolean afterChange) {
-        long rows = StatusRoutes.countTargets(snapshots.get());
-        return take(afterChange ? changes : listings, rows * BYTES_PER_ROW, "lists of targets");
-    }
+        /** Reserves the whole budget for reloads, because the size of the new configuration is not known yet. */
+        void forReload() {
+            take(reloads, Heap.LIMIT, "reloads");
+        }
 
-    /** Reserves heap for a compact page of connections, from the same budget as the lists of targets. */
-    HeapShare.Lease connections(long rows) {
-        return take(listings, rows * BYTES_PER_ROW, "lists");
-    }
+        void forAllTargets() {
+            takeForTargets(listings);
+        }
 
-    private static HeapShare.Lease take(HeapShare share, long bytes, String others) {
-        return share.take(bytes, TIMEOUT)
-                .orElseThrow(() -> HttpError.unavailable(
-                        "busy",
-                        "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
-                                + " s: retry with fewer concurrent requests"));
+        void forAllTargetsAfterChange() {
+            takeForTargets(changes);
+        }
+
+        void forConnections(long count) {
+            take(listings, count * BYTES_PER_ROW, "lists");
+        }
+
+        private void takeForTargets(HeapShare share) {
+            take(share, StatusRoutes.countTargets(snapshots.get()) * BYTES_PER_ROW, "lists of targets");
+        }
+
+        private void take(HeapShare share, long bytes, String others) {
+            leases.add(share.take(bytes, TIMEOUT)
+                    .orElseThrow(() -> HttpError.unavailable(
+                            "busy",
+                            "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
+                                    + " s: retry with fewer concurrent requests")));
+        }
+
+        @Override
+        public void close() {
+            leases.forEach(HeapShare.Lease::close);
+        }
     }
 }

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 /** The admin API's HTTP routes for configuration revisions, and for configuration differences between nodes. */
 public record RevisionRoutes(ManagedNode node) {
 
-    private static final String DRY_RUN = "dry-run";
+    static final String DRY_RUN = "dry-run";
     public static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
@@ -62,28 +62,25 @@ public record RevisionRoutes(ManagedNode node) {
                         .needs(Route.Access.CLIENTS)
                         .pathParameter("revision", "the revision's number or id, or current")
                         .returns(RevisionTextView.class, this::text),
-                changing("revisions", "Validate a configuration on all live nodes, and apply it on all or none")
+                withDryRun("revisions", "Validate a configuration on all live nodes, and apply it on all or none")
                         .takes("RevisionRequest")
-                        .by(this::apply),
-                changing("revisions/rollback", "Restore an earlier revision as a new revision")
+                        .returns(RevisionResultView.class, this::apply),
+                withDryRun("revisions/rollback", "Restore an earlier revision as a new revision")
                         .query("to", "the revision's number or id; default: the latest with a different text")
-                        .by(request -> {
-                            request.admitReload();
-                            return answer(of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
+                        .returns(RevisionResultView.class, request -> {
+                            request.reserve().forReload();
+                            return answer(request, of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
                         }),
                 Route.post("revisions/confirm", "Cancel the automatic rollback, or clear the alarm after a split")
-                        .answers(Shape.of(RevisionResultView.class))
-                        .by(_ -> answer(of(node).confirm())),
+                        .returns(RevisionResultView.class, request -> answer(request, of(node).confirm())),
                 Route.get("cluster/diff", "Compare the running configuration with the peers and the file")
                         .returns(DifferencesView.class, this::differences),
                 Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
                         .returns(InvitationView.class, _ -> invite()));
     }
 
-    private static Route changing(String path, String summary) {
-        return Route.post(path, summary)
-                .query(DRY_RUN, "only report what would change", boolean.class)
-                .answers(Shape.of(RevisionResultView.class));
+    static Route withDryRun(String path, String summary) {
+        return Route.post(path, summary).query(DRY_RUN, "only report what would change", boolean.class);
     }
 
     static Revisions of(ManagedNode node) {
@@ -92,10 +89,10 @@ public record RevisionRoutes(ManagedNode node) {
         return node.configurations().revisions().orElseThrow(() -> new HttpError(409, "no-revisions", message));
     }
 
-    static RouteResponse answer(Revisions.Result result) {
-        return RouteResponse.ok(new RevisionResultView(
-                        true, result.message(), result.parent(), result.isNew(), result.changes(), result.effects()))
-                .about(result.message());
+    static RevisionResultView answer(Request request, Revisions.Result result) {
+        request.setLogSubject(result.message());
+        return new RevisionResultView(
+                true, result.message(), result.parent(), result.isNew(), result.changes(), result.effects());
     }
 
     private HistoryView history() {
@@ -140,7 +137,7 @@ public record RevisionRoutes(ManagedNode node) {
         return new RevisionTextView(revision.id(), parts.text(), parts.lists());
     }
 
-    private RouteResponse apply(Request request) {
+    private RevisionResultView apply(Request request) {
         Fields fields = new Fields(request.body(Request.MAX_REVISION_BODY));
         Revisions.Draft draft = new Revisions.Draft(
                 fields.text("name", "write a name for errors and the history").orElse("the text"),
@@ -148,12 +145,12 @@ public record RevisionRoutes(ManagedNode node) {
                 fields.text("parent", "write the number or id of a revision"),
                 fields.whole("confirm-sec", 1, MAX_CONFIRM_SEC).orElse(0L).intValue());
         fields.close();
-        request.admitReload();
-        return answer(of(node).apply(draft, request.flag(DRY_RUN)));
+        request.reserve().forReload();
+        return answer(request, of(node).apply(draft, request.flag(DRY_RUN)));
     }
 
     private DifferencesView differences(Request request) {
-        request.admitRows();
+        request.reserve().forAllTargets();
         Map<String, List<Change>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
         ManagedNode.Configurations configurations = node.configurations();

@@ -17,6 +17,7 @@ import java.util.function.Function;
  * @param request the shape of the request body, if there is one
  * @param status the HTTP status on success
  * @param response the shape of the response body on success
+ * @param handler returns an object to send as JSON, or a {@link RouteResponse.Stream}
  */
 public record Route(
         Method method,
@@ -27,7 +28,7 @@ public record Route(
         Optional<Shape> request,
         int status,
         Shape response,
-        Function<Request, RouteResponse> handler) {
+        Function<Request, ?> handler) {
 
     public enum Method {
         GET,
@@ -49,6 +50,7 @@ public record Route(
     public record Parameter(String name, boolean inPath, String meaning, Class<?> type) {}
 
     public static final String API = "/api/v1/";
+    private static final Shape DONE = Shape.of(RouteResponse.Done.class);
 
     /** The path parameters that many routes share. A route adds others with {@link #pathParameter}. */
     private static final List<Map.Entry<String, String>> COMMON_PARAMETERS = List.of(
@@ -78,9 +80,7 @@ public record Route(
     private static Route of(Method method, String path, String summary) {
         String fullPath = path.startsWith("/") ? path : API + path;
         Access access = method == Method.GET ? Access.READ : Access.WRITE;
-        Shape done = Shape.of(RouteResponse.Done.class);
-        Route route = new Route(
-                method, fullPath, summary, access, List.of(), Optional.empty(), 200, done, _ -> RouteResponse.done(""));
+        Route route = new Route(method, fullPath, summary, access, List.of(), Optional.empty(), 200, DONE, _ -> "");
         for (Map.Entry<String, String> common : COMMON_PARAMETERS) {
             if (path.contains(common.getKey())) {
                 route = route.pathParameter(common.getKey().replaceAll(".*\\{|}", ""), common.getValue());
@@ -119,32 +119,37 @@ public record Route(
         return new Route(method, path, summary, access, parameters, Optional.of(shape), status, response, handler);
     }
 
-    Route creates(Shape shape) {
-        return new Route(method, path, summary, access, parameters, request, 201, shape, handler);
+    Route creates(Shape shape, Function<Request, ?> view) {
+        return new Route(method, path, summary, access, parameters, request, 201, shape, view);
     }
 
-    Route answers(Shape shape) {
-        return new Route(method, path, summary, access, parameters, request, status, shape, handler);
+    Route returns(Shape shape, Function<Request, ?> view) {
+        return new Route(method, path, summary, access, parameters, request, status, shape, view);
     }
 
     public <T> Route returns(Class<T> type, Function<Request, T> view) {
-        return answers(Shape.of(type)).by(call -> RouteResponse.ok(view.apply(call)));
+        return returns(Shape.of(type), view);
     }
 
     <T> Route returnsList(Class<T> type, Function<Request, List<T>> views) {
-        return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
+        return returns(Shape.listOf(type), views);
+    }
+
+    /** Sets a handler that makes a change and returns only a message. */
+    Route performs(Function<Request, String> change) {
+        return returns(DONE, call -> new RouteResponse.Done(true, change.apply(call)));
+    }
+
+    Route streams(Class<?> event, Function<Request, RouteResponse.Stream> stream) {
+        return returns(new Shape.Events(Shape.of(event)), stream);
     }
 
     /** Wraps the handler, which must be set already, to reserve heap for a response that lists all targets. */
     Route withRowMemory() {
-        return by(call -> {
-            call.admitRows();
+        return returns(response, call -> {
+            call.reserve().forAllTargets();
             return handler.apply(call);
         });
-    }
-
-    Route by(Function<Request, RouteResponse> other) {
-        return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
     /** Returns the path in Javalin's syntax. Angle brackets let a parameter contain a slash, as in 10.0.0.0/8. */

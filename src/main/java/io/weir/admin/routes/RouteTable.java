@@ -1,9 +1,7 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
-import io.weir.cluster.revision.Author;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +28,6 @@ public record RouteTable(List<Route> routes) {
                         new RevisionRoutes(node).routes(),
                         new OneTargetRoutes(node).routes(),
                         new ProxyRoutes(node).routes(),
-                        new SourceRoutes(node).routes(),
-                        new SniRouteRoutes(node).routes(),
                         new InterfaceRoutes(node).routes(),
                         new TargetRoutes(node).routes(),
                         new PoolRoutes(node).routes(),
@@ -45,15 +41,7 @@ public record RouteTable(List<Route> routes) {
                         new ClusterRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
-                .map(route -> route.access() == Route.Access.WRITE ? authored(route) : route)
                 .toList());
-    }
-
-    /** Records the caller as the author of any new revision, and converts configuration errors to HTTP errors. */
-    private static Route authored(Route route) {
-        return route.by(request -> Author.as(
-                request.author(),
-                () -> ConfigCodec.checked(() -> route.handler().apply(request))));
     }
 
     public Optional<Route> find(String method, String path) {

@@ -64,8 +64,7 @@ record TargetRoutes(ManagedNode node) {
                         .withRowMemory(),
                 Route.post("drains", "Drain a target: it gets no new connections, and open ones continue")
                         .takes("DrainRequest")
-                        .creates(Shape.listOf(DrainView.class))
-                        .by(this::drain),
+                        .creates(Shape.listOf(DrainView.class), this::drain),
                 Route.get("drains/{target}", "List a target's drains, one per proxy")
                         .pathParameter("target", TARGETS)
                         .returnsList(DrainView.class, request -> {
@@ -75,7 +74,7 @@ record TargetRoutes(ManagedNode node) {
                 Route.delete("drains/{target}", "Undrain a target")
                         .pathParameter("target", TARGETS)
                         .query("proxy", PROXY)
-                        .by(this::undrain),
+                        .performs(this::undrain),
                 Route.get("circuits", "List the circuits of all targets")
                         .returnsList(CircuitView.class, _ -> MappedList.of(circuits.list(), TargetViews::of))
                         .withRowMemory(),
@@ -97,10 +96,10 @@ record TargetRoutes(ManagedNode node) {
         return Route.post("circuits/{target}/" + action, summary)
                 .pathParameter("target", TARGET)
                 .query("proxy", PROXY)
-                .by(request -> {
+                .performs(request -> {
                     Endpoint target = target(request.path("target"));
                     change.accept(request.query("proxy"), target);
-                    return RouteResponse.done("the circuit of " + target + " is " + result);
+                    return "the circuit of " + target + " is " + result;
                 });
     }
 
@@ -129,7 +128,7 @@ record TargetRoutes(ManagedNode node) {
         Fields fields = request.fields();
         Forced status = fields.oneOf("status", Forced.values());
         fields.close();
-        request.admitRows();
+        request.reserve().forAllTargetsAfterChange();
         if (status == Forced.AUTO) {
             node.operations().health().release(proxy, target);
         } else {
@@ -154,7 +153,7 @@ record TargetRoutes(ManagedNode node) {
         return drains;
     }
 
-    private RouteResponse drain(Request request) {
+    private List<DrainView> drain(Request request) {
         Fields fields = request.fields();
         String text = fields.requiredText("target", "write " + TARGETS);
         Optional<String> proxy = fields.text("proxy", "write the name of a proxy");
@@ -163,8 +162,7 @@ record TargetRoutes(ManagedNode node) {
         List<Endpoint> targets = targets(text, proxy);
         // Do not wait for the drain; its end is reported as an event.
         changeEach(targets, target -> node.operations().drains().start(proxy, target, timeout));
-        return RouteResponse.created(
-                drains(text, targets), Route.API + "drains/" + SourceRoutes.encoded(displayName(text, targets)));
+        return request.created(drains(text, targets), "drains/" + ProxyRoutes.encoded(displayName(text, targets)));
     }
 
     static Optional<Duration> drainTimeout(Fields fields) {
@@ -172,10 +170,10 @@ record TargetRoutes(ManagedNode node) {
                 .map(Duration::ofMillis);
     }
 
-    private RouteResponse undrain(Request request) {
+    private String undrain(Request request) {
         List<Endpoint> targets = targets(request.path("target"), request.query("proxy"));
         changeEach(targets, target -> node.operations().drains().undrain(request.query("proxy"), target));
-        return RouteResponse.done(displayName(request.path("target"), targets) + " gets new connections again");
+        return displayName(request.path("target"), targets) + " gets new connections again";
     }
 
     private static String displayName(String text, List<Endpoint> targets) {

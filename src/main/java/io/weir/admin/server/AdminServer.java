@@ -7,6 +7,7 @@ import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
+import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.openapi.OpenApi;
@@ -19,6 +20,7 @@ import io.weir.admin.routes.Route.Method;
 import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
+import io.weir.cluster.revision.Author;
 import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
 import java.io.IOException;
@@ -110,13 +112,13 @@ public final class AdminServer implements AutoCloseable {
 
     private static void addRoutes(
             JavalinConfig config, RouteTable table, RequestFilter filter, Supplier<Snapshot> status) {
-        RequestMemoryLimits admission = new RequestMemoryLimits(status);
+        RequestMemoryLimits limits = new RequestMemoryLimits(status);
         config.routes.before(filter::pass);
         config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
         config.routes.exception(
                 HttpResponseException.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
         for (Route route : table.routes()) {
-            Handler handler = context -> answer(context, route, admission);
+            Handler handler = context -> answer(context, route, limits);
             config.routes.addHttpHandler(HandlerType.findOrCreate(route.method().name()), route.pattern(), handler);
             if (route.method() == Method.GET) {
                 config.routes.addHttpHandler(HandlerType.HEAD, route.pattern(), handler);
@@ -124,37 +126,36 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    private static void answer(Context context, Route route, RequestMemoryLimits admission) {
-        if (!RequestFilter.hasAdmitted(context, route)) {
-            throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
-        }
-        try (Request request = new Request(context, admission)) {
-            answer(context, route, request);
+    private static void answer(Context context, Route route, RequestMemoryLimits limits) {
+        try (RequestMemoryLimits.Reservation memory = limits.new Reservation()) {
+            Request request = new Request(context, RequestFilter.rights(context, route), memory);
+            route.requireKnownParameters(request.query());
+            if (route.request().isEmpty()) {
+                request.refuseBody();
+            }
+            Object body = route.access() == Access.WRITE
+                    ? change(route, request)
+                    : route.handler().apply(request);
+            if (!(body instanceof RouteResponse.Stream stream)) {
+                ResponseBody.send(context.status(route.status()), body);
+            } else if (context.method() != HandlerType.HEAD) {
+                stream.write(context.res());
+            }
+        } catch (IOException gone) {
+            // The client of a stream disconnected, or read nothing until the idle timeout.
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    private static void answer(Context context, Route route, Request request) {
-        route.requireKnownParameters(request.query());
-        if (route.request().isEmpty()) {
-            request.refuseBody();
-        }
-        RouteResponse answer = route.handler().apply(request);
-        if (route.access() == Access.WRITE) {
-            String subject = answer.subject().map(text -> ": " + text).orElse("");
-            LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
-        }
-        answer.headers().forEach(context::header);
-        if (!(answer.body() instanceof RouteResponse.Stream stream)) {
-            ResponseBody.send(context.status(answer.status()), answer.body());
-        } else if (context.method() != HandlerType.HEAD) {
-            try {
-                stream.write(context.res());
-            } catch (IOException gone) {
-                // The client disconnected, or read nothing until the idle timeout.
-            } catch (InterruptedException stopped) {
-                Thread.currentThread().interrupt();
-            }
-        }
+    /** Makes and logs a change. The caller becomes the author of any new revision. */
+    private static Object change(Route route, Request request) {
+        Supplier<Object> handler = () -> route.handler().apply(request);
+        Object body = Author.as(request.author(), () -> ConfigCodec.checked(handler));
+        Context context = request.context();
+        String subject = request.logSubject().map(text -> ": " + text).orElse("");
+        LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
+        return body;
     }
 
     private static void refuse(Context context, HttpError refusal) {

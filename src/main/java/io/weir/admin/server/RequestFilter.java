@@ -5,7 +5,6 @@ import io.javalin.http.Header;
 import io.weir.admin.HttpError;
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.RefusedCalls.Reason;
-import io.weir.admin.routes.Request;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.routes.RouteTable;
@@ -62,8 +61,8 @@ final class RequestFilter {
             return;
         }
         Optional<Route> route = table.find(method, path);
-        Request.setRights(context, admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller));
-        route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
+        Access rights = admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller);
+        route.ifPresent(admitted -> context.attribute(ADMITTED, new Admission(admitted, rights)));
         if (methods.isEmpty()) {
             throw HttpError.notFound("unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
         }
@@ -84,8 +83,14 @@ final class RequestFilter {
         return rights;
     }
 
-    static boolean hasAdmitted(Context context, Route route) {
-        return route.equals(context.attribute(ADMITTED));
+    private record Admission(Route route, Access rights) {}
+
+    /** Returns the caller's rights. Throws if the filter has not admitted the request for this route. */
+    static Access rights(Context context, Route route) {
+        if (context.attribute(ADMITTED) instanceof Admission admission && admission.route.equals(route)) {
+            return admission.rights;
+        }
+        throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
     }
 
     /** Rejects Javalin's method override header, because it would let a read-only caller make changes. */
