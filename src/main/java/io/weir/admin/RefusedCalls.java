@@ -25,18 +25,22 @@ public final class RefusedCalls {
 
     public enum Reason {
         /** A request without an API key. It is not logged, because browsers always try without a key first. */
-        NO_KEY(""),
-        WRONG_KEY("with a wrong key"),
-        TOO_MANY_WRONG_KEYS("after too many wrong keys"),
-        READ_ONLY_KEY(""),
-        FOREIGN_ADDRESS("from another host, without a key"),
-        FOREIGN_HOST("with a foreign Host header, without a key"),
-        FOREIGN_ORIGIN("from a web page of another origin, without a key"),
-        TOO_MANY_REQUESTS("after too many requests");
+        NO_KEY(401, "unauthorized", ""),
+        WRONG_KEY(401, "unauthorized", "with a wrong key"),
+        TOO_MANY_WRONG_KEYS(429, "too-many-wrong-keys", "after too many wrong keys"),
+        READ_ONLY_KEY(403, "read-only", ""),
+        FOREIGN_ADDRESS(403, "foreign-address", "from another host, without a key"),
+        FOREIGN_HOST(403, "foreign-host", "with a foreign Host header, without a key"),
+        FOREIGN_ORIGIN(403, "foreign-origin", "from a web page of another origin, without a key"),
+        TOO_MANY_REQUESTS(429, "too-many-requests", "after too many requests");
 
+        private final int status;
+        private final String code;
         private final String logText;
 
-        Reason(String logText) {
+        Reason(int status, String code, String logText) {
+            this.status = status;
+            this.code = code;
             this.logText = logText;
         }
     }
@@ -57,13 +61,20 @@ public final class RefusedCalls {
         }
     }
 
-    public void add(Reason reason, IpAddress caller) {
+    /** Counts and logs a denied request, and returns the error to throw. */
+    public HttpError refuse(Reason reason, IpAddress caller, String message) {
         Tally tally = Objects.requireNonNull(tallies.get(reason));
         tally.count.incrementAndGet();
         if (!reason.logText.isEmpty()) {
             tally.pause.write(
                     more -> log.accept("admin API: refused a request of " + caller + " " + reason.logText + more));
         }
+        HttpError error = new HttpError(reason.status, reason.code, message);
+        return switch (reason.status) {
+            case 401 -> error.withHeader("WWW-Authenticate", "Bearer");
+            case 429 -> error.withHeader("Retry-After", "1");
+            default -> error;
+        };
     }
 
     /** The number of denied requests for each reason, including zeros. */

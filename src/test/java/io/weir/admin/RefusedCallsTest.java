@@ -20,7 +20,7 @@ class RefusedCallsTest {
     @Test
     void refused_requests_are_all_counted_but_logged_at_most_once_in_five_seconds() {
         for (int i = 0; i < 1000; i++) {
-            refused.add(Reason.WRONG_KEY, STRANGER);
+            refused.refuse(Reason.WRONG_KEY, STRANGER, "denied");
             now += TimeUnit.MILLISECONDS.toNanos(10);
         }
         assertThat(refused.counts()).containsEntry("wrong_key", 1000L);
@@ -32,8 +32,8 @@ class RefusedCallsTest {
 
     @Test
     void a_flood_of_one_kind_of_refusal_does_not_suppress_the_logging_of_other_kinds() {
-        refused.add(Reason.WRONG_KEY, STRANGER);
-        refused.add(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"));
+        refused.refuse(Reason.WRONG_KEY, STRANGER, "denied");
+        refused.refuse(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"), "denied");
         assertThat(log)
                 .last()
                 .isEqualTo("admin API: refused a request of 2001:db8::7 from another host, without a key");
@@ -41,7 +41,7 @@ class RefusedCallsTest {
 
     @Test
     void a_request_without_a_key_is_counted_but_not_logged() {
-        refused.add(Reason.NO_KEY, STRANGER);
+        refused.refuse(Reason.NO_KEY, STRANGER, "denied");
         assertThat(refused.counts()).containsEntry("no_key", 1L).containsEntry("wrong_key", 0L);
         assertThat(log).isEmpty();
     }

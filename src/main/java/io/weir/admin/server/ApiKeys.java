@@ -1,5 +1,6 @@
 package io.weir.admin.server;
 
+import io.weir.admin.routes.Route.Access;
 import io.weir.model.AdminApi;
 import io.weir.model.Hashes;
 import io.weir.model.KeyFile;
@@ -23,12 +24,6 @@ final class ApiKeys {
     private final byte[] full;
 
     private final byte[] readOnly;
-
-    enum Grant {
-        NONE,
-        READ,
-        FULL
-    }
 
     private ApiKeys(Optional<String> full, Optional<String> readOnly) {
         this.full = full.map(Hashes::sha256).orElse(new byte[0]);
@@ -76,13 +71,14 @@ final class ApiKeys {
         return Arrays.equals(full, other.full) && Arrays.equals(readOnly, other.readOnly);
     }
 
-    Grant grant(String key) {
+    /** Returns the rights of a key. A wrong key has only the rights of {@code ANYONE}. */
+    Access grant(String key) {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);
         boolean isReadOnly = MessageDigest.isEqual(digest, readOnly);
         if (isFull) {
-            return Grant.FULL;
+            return Access.WRITE;
         }
-        return isReadOnly ? Grant.READ : Grant.NONE;
+        return isReadOnly ? Access.CLIENTS : Access.ANYONE;
     }
 }

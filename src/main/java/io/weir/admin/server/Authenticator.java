@@ -4,7 +4,6 @@ import io.weir.admin.HttpError;
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.RefusedCalls.Reason;
 import io.weir.admin.routes.Route.Access;
-import io.weir.admin.server.ApiKeys.Grant;
 import io.weir.model.AdminApi;
 import io.weir.model.IpAddress;
 import io.weir.model.WebOrigin;
@@ -60,55 +59,42 @@ final class Authenticator {
         if (access == Access.ANYONE) {
             return Access.ANYONE;
         }
-        Grant grant = grant(keys, caller);
-        if (access == Access.WRITE && grant != Grant.FULL) {
-            throw refusal(Reason.READ_ONLY_KEY, caller, "read-only", "this key is read-only; use the full key");
+        Access rights = rightsOfKey(keys, caller);
+        if (access == Access.WRITE && rights != Access.WRITE) {
+            throw refused.refuse(Reason.READ_ONLY_KEY, caller.address(), "this key is read-only; use the full key");
         }
-        return grant == Grant.FULL ? Access.WRITE : Access.CLIENTS;
+        return rights;
     }
 
-    /** Returns the access rights that the caller's API key grants. Throws if the key is missing or wrong. */
-    private Grant grant(ApiKeys keys, Caller caller) {
+    private Access rightsOfKey(ApiKeys keys, Caller caller) {
+        IpAddress address = caller.address();
         String key = caller.key()
-                .orElseThrow(() -> unauthorized(
-                        Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
-        Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
-                .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
-                .orElseThrow(() -> lockedOut(caller.address()));
-        if (grant == Grant.NONE) {
-            throw unauthorized(Reason.WRONG_KEY, caller, "the key is not valid");
+                .orElseThrow(() -> refused.refuse(
+                        Reason.NO_KEY, address, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
+        Optional<Access> unlessLockedOut = guesses.grant(address, key, keys, System.nanoTime());
+        // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
+        if (unlessLockedOut.isEmpty() && !isOwn.test(address)) {
+            String message = "too many wrong keys came from " + address
+                    + ": that address is locked out; try again in a few seconds, or from the node's host";
+            throw refused.refuse(Reason.TOO_MANY_WRONG_KEYS, address, message);
         }
-        return grant;
-    }
-
-    private HttpError lockedOut(IpAddress address) {
-        refused.add(Reason.TOO_MANY_WRONG_KEYS, address);
-        String message = "too many wrong keys came from " + address
-                + ": that address is locked out; try again in a few seconds, or from the node's host";
-        return new HttpError(429, "too-many-wrong-keys", message).withHeader("Retry-After", "1");
-    }
-
-    private HttpError unauthorized(Reason reason, Caller caller, String message) {
-        refused.add(reason, caller.address());
-        return new HttpError(401, "unauthorized", message).withHeader("WWW-Authenticate", "Bearer");
-    }
-
-    private HttpError refusal(Reason reason, Caller caller, String code, String message) {
-        refused.add(reason, caller.address());
-        return new HttpError(403, code, message);
+        Access rights = unlessLockedOut.orElseGet(() -> guesses.grantThrottled(key, keys));
+        if (rights == Access.ANYONE) {
+            throw refused.refuse(Reason.WRONG_KEY, address, "the key is not valid");
+        }
+        return rights;
     }
 
     private Access admitWithoutKey(Access access, Caller caller) {
         if (!isOwn.test(caller.address())) {
             String message = "without a key, only requests from this host are accepted, and " + caller.address()
                     + " is another host; set an :api-key-file under :admin-api";
-            throw refusal(Reason.FOREIGN_ADDRESS, caller, "foreign-address", message);
+            throw refused.refuse(Reason.FOREIGN_ADDRESS, caller.address(), message);
         }
         if (!isLocal(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
             String message =
                     "without a key, the Host header must name this host; use a name such as localhost, or set an :api-key";
-            throw refusal(Reason.FOREIGN_HOST, caller, "foreign-host", message);
+            throw refused.refuse(Reason.FOREIGN_HOST, caller.address(), message);
         }
         Optional<String> foreign =
                 caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));
@@ -123,7 +109,7 @@ final class Authenticator {
                 ? "without a key, pages of any origin may not make changes or see clients; name the page's origin in"
                         + " :allowed-origins, or set an :api-key"
                 : "requests from other origins are refused; add the page's origin to :allowed-origins";
-        throw refusal(Reason.FOREIGN_ORIGIN, caller, "foreign-origin", message);
+        throw refused.refuse(Reason.FOREIGN_ORIGIN, caller.address(), message);
     }
 
     private boolean isLocal(String host) {

@@ -1,6 +1,6 @@
 package io.weir.admin.server;
 
-import io.weir.admin.server.ApiKeys.Grant;
+import io.weir.admin.routes.Route.Access;
 import io.weir.model.Hashes;
 import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
@@ -71,15 +71,15 @@ final class KeyGuesses {
     }
 
     /** Returns the rights that the key grants; empty if the caller is locked out. {@code now} is in nanoseconds. */
-    synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
+    synchronized Optional<Access> grant(IpAddress caller, String key, ApiKeys keys, long now) {
         IpAddress network = caller.family() == Family.V4 ? caller : new IpAddress(Family.V6, caller.high(), 0);
         ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
         Guesser known = guessers.get(network);
         if (known != null && !known.mayTry(digest, now)) {
             return Optional.empty();
         }
-        Grant grant = keys.grant(key);
-        if (grant == Grant.NONE) {
+        Access grant = keys.grant(key);
+        if (grant == Access.ANYONE) {
             guessers.computeIfAbsent(network, _ -> new Guesser(now)).add(digest, now);
             if (guessers.size() > ADDRESSES) {
                 guessers.pollFirstEntry();
@@ -93,7 +93,7 @@ final class KeyGuesses {
      * share one address, so a lockout would also block the operator. Instead, the key checks of local callers are
      * queued and limited to 100 per second in total.
      */
-    Grant grantThrottled(String key, ApiKeys keys) {
+    Access grantThrottled(String key, ApiKeys keys) {
         throttle.lock();
         try {
             pause.run();

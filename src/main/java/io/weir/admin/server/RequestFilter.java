@@ -76,9 +76,9 @@ final class RequestFilter {
     private Access admit(Access access, Caller caller) {
         Access rights = authenticator.admit(access, caller);
         if (!(rights == Access.ANYONE ? anonymousRate : rate).allows(System.nanoTime())) {
-            refused.add(Reason.TOO_MANY_REQUESTS, caller.address());
+
             String message = "more than " + REQUESTS_PER_SECOND + " requests a second; try again";
-            throw new HttpError(429, "too-many-requests", message).withHeader("Retry-After", "1");
+            throw refused.refuse(Reason.TOO_MANY_REQUESTS, caller.address(), message);
         }
         return rights;
     }

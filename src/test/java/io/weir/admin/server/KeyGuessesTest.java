@@ -3,7 +3,7 @@ package io.weir.admin.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.admin.Rig;
-import io.weir.admin.server.ApiKeys.Grant;
+import io.weir.admin.routes.Route.Access;
 import io.weir.model.IpAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -13,15 +13,15 @@ import org.junit.jupiter.api.Test;
 class KeyGuessesTest {
 
     private static final String KEY = "correct-horse";
-    private static final Optional<Grant> WRONG = Optional.of(Grant.NONE);
-    private static final Optional<Grant> RIGHT = Optional.of(Grant.FULL);
-    private static final Optional<Grant> WAIT = Optional.empty();
+    private static final Optional<Access> WRONG = Optional.of(Access.ANYONE);
+    private static final Optional<Access> RIGHT = Optional.of(Access.WRITE);
+    private static final Optional<Access> WAIT = Optional.empty();
 
     private final ApiKeys keys = ApiKeys.of(Rig.settings(Optional.of(KEY)));
     private final KeyGuesses guesses = new KeyGuesses();
     private long now;
 
-    private Optional<Grant> attempt(String from, String key) {
+    private Optional<Access> attempt(String from, String key) {
         return guesses.grant(IpAddress.parse(from), key, keys, now);
     }
 
@@ -56,8 +56,8 @@ class KeyGuessesTest {
     void api_key_attempts_from_local_clients_are_delayed_instead_of_locked_out() {
         AtomicInteger turns = new AtomicInteger();
         KeyGuesses slow = new KeyGuesses(turns::incrementAndGet);
-        assertThat(slow.grantThrottled("a-guess-more", keys)).isEqualTo(Grant.NONE);
-        assertThat(slow.grantThrottled(KEY, keys)).isEqualTo(Grant.FULL);
+        assertThat(slow.grantThrottled("a-guess-more", keys)).isEqualTo(Access.ANYONE);
+        assertThat(slow.grantThrottled(KEY, keys)).isEqualTo(Access.WRITE);
         assertThat(turns).hasValue(2);
     }
 
