@@ -2,6 +2,7 @@ package io.weir.node.operations;
 
 import io.weir.api.Connections;
 import io.weir.model.Flow;
+import io.weir.model.TranslatedSource;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.Connections.Entry;
 import io.weir.stats.Connections.Page;
@@ -9,47 +10,78 @@ import io.weir.stats.Connections.Totals;
 import io.weir.stats.Cursor;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.TrackedFlows;
+import io.weir.stats.TrackedFlows.TrackedFlow;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/** The connections in the flow table. Listings and totals omit flows past their idle timeout; {@link #end} does not. */
+/**
+ * The connections in the flow table. Listings and totals omit flows past their idle timeout; {@link #end} does not.
+ *
+ * <p>Pages are sorted, but the table is not, and scanning it for every page would take quadratic time. So if a page
+ * starts after a cursor, a {@link Listing} caches the sorted keys of the remaining connections. Each page takes the
+ * next keys from this cache, and reads their flows from the table. If the cache has expired, a page needs a new scan.
+ *
+ * <p>Connections that start after the scan may be missing from the pages. Building a cache takes up to 250 MB outside
+ * the heap.
+ */
 public final class TrackedConnections implements Connections {
 
     /** The number of flows that are ended in one call to the data path. */
-    private static final int BATCH = 1024;
+    private static final int END_BATCH = 1024;
+
+    /** How many keys a listing buffers in its first scan, using up to 42 MB. Later scans buffer 4 times as many. */
+    private static final int READ_AHEAD = 1 << 20;
+
+    private static final int GROWTH_FACTOR = 4;
+
+    /** How many connections are looked up at once. The limit keeps the keys of a large page from filling the heap. */
+    private static final int LOOKUPS = 1024;
+
+    /** The maximum number of cached listings. The least recently used one is dropped first. */
+    private static final int MAX_LISTINGS = 4;
+
+    private static final Duration IDLE = Duration.ofSeconds(30);
 
     private final TrackedFlows flows;
     private final IndexLookup names;
-    private final ConnectionPages pages;
+    private final int readAhead;
+    private final Executor whenIdle;
+    private final Deque<CachedListing> cache = new ArrayDeque<>();
+
+    private record CachedListing(ConnectionFilter filter, Cursor after, Listing listing) {}
 
     public TrackedConnections(TrackedFlows flows, IndexLookup names) {
-        this.flows = flows;
-        this.names = names;
-        this.pages = new ConnectionPages(flows, names);
+        this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    @Override
-    public Page list(ConnectionFilter filter, Optional<Cursor> after, int limit) {
-        if (limit < 1) {
-            throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
-        }
-        return pages.page(filter, after, limit);
+    /** @param whenIdle an executor that delays each task by the idle timeout; used to evict cached listings */
+    TrackedConnections(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
+        this.flows = flows;
+        this.names = names;
+        this.readAhead = readAhead;
+        this.whenIdle = whenIdle;
     }
 
     @Override
     public Totals totals(ConnectionFilter filter) {
         Map<Flow.State, Long> states = new EnumMap<>(Flow.State.class);
         long[] traffic = new long[4];
-        forEachMatch(filter, (entry, silent) -> {
-            if (silent) {
+        forEachMatch(filter, tracked -> {
+            if (tracked.silent()) {
                 return;
             }
-            states.merge(entry.flow().state(), 1L, Long::sum);
-            entry.flow().totals().ifPresent(totals -> {
+            states.merge(tracked.flow().state(), 1L, Long::sum);
+            tracked.flow().totals().ifPresent(totals -> {
                 traffic[0] += totals.packetsToTarget();
                 traffic[1] += totals.bytesToTarget();
                 traffic[2] += totals.packetsToClient();
@@ -64,10 +96,10 @@ public final class TrackedConnections implements Connections {
     public long end(ConnectionFilter filter) {
         List<Flow> batch = new ArrayList<>();
         long[] ended = {0};
-        forEachMatch(filter, (entry, silent) -> {
-            batch.add(entry.flow());
+        forEachMatch(filter, tracked -> {
+            batch.add(tracked.flow());
             ended[0]++;
-            if (batch.size() == BATCH) {
+            if (batch.size() == END_BATCH) {
                 flows.end(batch);
                 batch.clear();
             }
@@ -76,13 +108,161 @@ public final class TrackedConnections implements Connections {
         return ended[0];
     }
 
-    private void forEachMatch(ConnectionFilter filter, BiConsumer<Entry, Boolean> visitor) {
+    private void forEachMatch(ConnectionFilter filter, Consumer<TrackedFlow> visitor) {
         flows.walk(tracked -> {
-            Entry entry = new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
-            if (filter.matches(entry)) {
-                visitor.accept(entry, tracked.silent());
+            if (filter.matches(entry(tracked))) {
+                visitor.accept(tracked);
             }
             return true;
         });
+    }
+
+    private Entry entry(TrackedFlow tracked) {
+        return new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
+    }
+
+    @Override
+    public Page list(ConnectionFilter filter, Optional<Cursor> after, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
+        }
+        // Most callers want only the first page, so only later pages get a large buffer of keys.
+        Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
+                .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
+        boolean kept = false;
+        try {
+            Page page = listing.next(limit);
+            if (page.next().isPresent() && after.isPresent()) {
+                keep(new CachedListing(filter, page.next().get(), listing));
+                kept = true;
+            } else {
+                // An earlier query may have cached keys for the next page. They may be outdated, so discard them.
+                page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
+            }
+            return page;
+        } finally {
+            if (!kept) {
+                listing.close();
+            }
+        }
+    }
+
+    /** Takes the newest matching listing, because an older listing may lack recently opened connections. */
+    private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
+        Optional<CachedListing> found = cache.reversed().stream()
+                .filter(cached ->
+                        cached.after().equals(after) && cached.filter().equals(filter))
+                .findFirst();
+        found.ifPresent(cache::remove);
+        return found.map(CachedListing::listing);
+    }
+
+    private synchronized void keep(CachedListing cached) {
+        cache.add(cached);
+        if (cache.size() > MAX_LISTINGS) {
+            drop(cache.getFirst());
+        }
+        whenIdle.execute(() -> drop(cached));
+    }
+
+    private synchronized void drop(CachedListing cached) {
+        if (cache.remove(cached)) {
+            cached.listing().close();
+        }
+    }
+
+    /** Iterates over the connections that match a filter, starting after a cursor. */
+    private final class Listing {
+        private final ConnectionFilter filter;
+        private int capacity;
+        private Optional<SortedCursors> ahead = Optional.empty();
+
+        /** The key of the last connection that was looked up. */
+        private Optional<Cursor> reached;
+
+        /** The key of the next page's first connection. It is read ahead to find out whether a next page exists. */
+        private final List<Cursor> nextPageStart = new ArrayList<>();
+
+        Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
+            this.filter = filter;
+            this.reached = after;
+            this.capacity = capacity;
+        }
+
+        Page next(int limit) {
+            List<Entry> found = new ArrayList<>();
+            List<Optional<TranslatedSource>> sources = new ArrayList<>();
+            while (found.size() <= limit) {
+                List<Cursor> positions = positions(Math.min(limit + 1L - found.size(), LOOKUPS));
+                if (positions.isEmpty()) {
+                    return Page.of(found, sources, Optional.empty());
+                }
+                for (TrackedFlow tracked : flows.find(positions)) {
+                    Optional<Entry> entry = visibleEntry(tracked);
+                    // ifPresent() would need a capturing lambda, which is slow if the JVM runs without its C2 compiler.
+                    if (entry.isPresent()) {
+                        found.add(entry.get());
+                        sources.add(tracked.source());
+                    }
+                }
+            }
+            nextPageStart.add(Cursor.of(found.removeLast().flow()));
+            sources.removeLast();
+            return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
+        }
+
+        /** Returns the keys of the next connections, at most {@code wanted}; an empty list at the end. */
+        private List<Cursor> positions(long wanted) {
+            List<Cursor> positions = new ArrayList<>(nextPageStart);
+            nextPageStart.clear();
+            SortedCursors sorted =
+                    ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
+            while (positions.size() < wanted && !sorted.isEmpty()) {
+                Optional<Cursor> position = Optional.of(sorted.take());
+                // Skip a flow that the scan returned twice. compareTo() is used because equals() is slow if the JVM
+                // runs without its C2 compiler.
+                if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
+                    positions.add(position.get());
+                }
+                reached = position;
+            }
+            return positions.isEmpty() && !sorted.isComplete() ? positions(wanted) : positions;
+        }
+
+        private SortedCursors walk() {
+            close();
+            // If there is no filter and the buffer is large, the scan reads just the key of each flow. The buffer then
+            // also gets the keys of timed-out flows, which next() skips later. In a small buffer, those keys could take
+            // up all the room and force another scan.
+            boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
+            SortedCursors sorted = new SortedCursors(capacity);
+            ahead = Optional.of(sorted);
+            capacity = GROWTH_FACTOR * readAhead;
+            flows.walk(
+                    position -> {
+                        boolean isAhead = (reached.isEmpty() || position.compareTo(reached.get()) > 0)
+                                && sorted.mayKeep(position);
+                        if (isAhead && keysSuffice) {
+                            sorted.add(position);
+                        }
+                        return isAhead && !keysSuffice;
+                    },
+                    tracked -> {
+                        if (visibleEntry(tracked).isPresent()) {
+                            sorted.add(Cursor.of(tracked.flow()));
+                        }
+                    });
+            return sorted;
+        }
+
+        private Optional<Entry> visibleEntry(TrackedFlow tracked) {
+            Entry entry = entry(tracked);
+            return !tracked.silent() && filter.matches(entry) ? Optional.of(entry) : Optional.empty();
+        }
+
+        void close() {
+            ahead.ifPresent(SortedCursors::close);
+            ahead = Optional.empty();
+        }
     }
 }

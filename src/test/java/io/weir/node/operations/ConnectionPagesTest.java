@@ -64,10 +64,10 @@ class ConnectionPagesTest {
         }
     };
 
-    private ConnectionPages pages = pages(100_000);
+    private TrackedConnections pages = pages(100_000);
 
-    private ConnectionPages pages(int readAhead) {
-        return new ConnectionPages(flows, names, readAhead, whenIdle::add);
+    private TrackedConnections pages(int readAhead) {
+        return new TrackedConnections(flows, names, readAhead, whenIdle::add);
     }
 
     private static Cursor at(int port) {
@@ -86,7 +86,7 @@ class ConnectionPagesTest {
     }
 
     private Page after(int port, int limit) {
-        return pages.page(ConnectionFilter.ALL, Optional.of(at(port)), limit);
+        return pages.list(ConnectionFilter.ALL, Optional.of(at(port)), limit);
     }
 
     private static List<Integer> ports(Page page) {
@@ -99,7 +99,7 @@ class ConnectionPagesTest {
         List<Cursor> listed = new ArrayList<>();
         Optional<Cursor> next = Optional.empty();
         do {
-            Page page = pages.page(ConnectionFilter.ALL, next, limit);
+            Page page = pages.list(ConnectionFilter.ALL, next, limit);
             page.connections().forEach(entry -> listed.add(Cursor.of(entry.flow())));
             next = page.next();
         } while (next.isPresent());
