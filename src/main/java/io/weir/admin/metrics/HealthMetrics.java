@@ -2,7 +2,6 @@ package io.weir.admin.metrics;
 
 import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.CircuitStatus;
-import io.weir.engine.CircuitStatus.State;
 import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
@@ -39,17 +38,14 @@ record HealthMetrics(CheckLatencies latencies) {
             if (conditions.circuits().containsKey(target)
                     || proxy.circuitBreaker(settings).enabled()) {
                 CircuitStatus circuit = conditions.circuit(target);
-                state.add(number(circuit.state()), backend.labels());
+                int number = switch (circuit.state()) {
+                    case CLOSED -> 0;
+                    case HALF_OPEN -> 1;
+                    case OPEN -> 2;
+                };
+                state.add(number, backend.labels());
                 rate.add(circuit.errorRate(), backend.labels());
             }
         });
-    }
-
-    private static int number(State state) {
-        return switch (state) {
-            case CLOSED -> 0;
-            case HALF_OPEN -> 1;
-            case OPEN -> 2;
-        };
     }
 }

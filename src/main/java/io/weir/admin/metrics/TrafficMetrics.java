@@ -127,16 +127,14 @@ final class TrafficMetrics {
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
-        proxyVolumes
-                .settle(rows, scrape::isConfigured)
-                .forEach((target, row) ->
-                        add(packets, bytes, row, labels(target, "forward"), labels(target, "reverse")));
-    }
-
-    private static Labels labels(ProxyTarget target, String direction) {
-        Endpoint endpoint = target.endpoint();
-        return new Labels(
-                List.of(PROXY_DIRECTED), target.proxy(), endpoint.scopedAddress(), endpoint.portText(), direction);
+        List<String> names = bytes.labels();
+        proxyVolumes.settle(rows, scrape::isConfigured).forEach((target, row) -> {
+            String address = target.endpoint().scopedAddress();
+            String port = target.endpoint().portText();
+            Labels forward = new Labels(names, target.proxy(), address, port, "forward");
+            Labels reverse = new Labels(names, target.proxy(), address, port, "reverse");
+            add(packets, bytes, row, forward, reverse);
+        });
     }
 
     private void addConnections(Page page, Scrape scrape, MetricTargets sorted, Map<Place, Connections> connections) {

@@ -19,15 +19,10 @@ public final class OpenApi {
 
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    private final Schemas schemas = new Schemas();
-
     private OpenApi() {}
 
     public static ObjectNode of(List<Route> routes, String version) {
-        return new OpenApi().document(routes, version);
-    }
-
-    private ObjectNode document(List<Route> routes, String version) {
+        Schemas schemas = new Schemas();
         ObjectNode document = NODES.objectNode();
         document.put("openapi", "3.1.0");
         document.putObject("info")
@@ -42,7 +37,7 @@ public final class OpenApi {
         document.putArray("servers").addObject().put("url", "/");
         ObjectNode paths = document.putObject("paths");
         routes.forEach(route -> paths.withObjectProperty(route.path())
-                .set(route.method().name().toLowerCase(Locale.ROOT), operation(route)));
+                .set(route.method().name().toLowerCase(Locale.ROOT), operation(route, schemas)));
         JsonNode error = schemas.json(Shape.of(ErrorView.class));
         ObjectNode components = document.putObject("components");
         components.set("schemas", schemas.components());
@@ -62,7 +57,7 @@ public final class OpenApi {
         return route.path().startsWith(Route.API) ? route.path().split("/")[3].replace(".json", "") : "probes";
     }
 
-    private ObjectNode operation(Route route) {
+    private static ObjectNode operation(Route route, Schemas schemas) {
         ObjectNode operation = NODES.objectNode();
         operation.put("operationId", operationId(route)).put("summary", route.summary());
         operation.putArray("tags").add(tag(route));

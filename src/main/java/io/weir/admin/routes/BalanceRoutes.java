@@ -7,6 +7,7 @@ import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Routes for the load-balancing algorithm, the rate limits, and switching connection statistics on or off. */
 record BalanceRoutes(ManagedNode node) {
@@ -38,18 +39,12 @@ record BalanceRoutes(ManagedNode node) {
                         .takes(Shape.of(StatisticsView.class))
                         .returns(StatisticsView.class, this::enable),
                 Route.get("rate-limits", "Get the rate limits").returns(RateLimitsView.class, _ -> limits()),
-                Route.post("rate-limits/source", "Limit new connections per client (per /64 for IPv6)")
-                        .takes("Rate")
-                        .returns(
-                                RateLimitsView.class,
-                                request -> limitsAfter(() -> limiting.limitSources(rate(request)))),
-                Route.post("rate-limits/backend", "Limit new connections per target")
-                        .takes("Rate")
-                        .returns(
-                                RateLimitsView.class,
-                                request -> limitsAfter(() -> limiting.limitTargets(rate(request)))),
-                Route.delete("rate-limits", "Remove all rate limits")
-                        .returns(RateLimitsView.class, _ -> limitsAfter(limiting::clear)));
+                limitRoute("source", "Limit new connections per client (per /64 for IPv6)", limiting::limitSources),
+                limitRoute("backend", "Limit new connections per target", limiting::limitTargets),
+                Route.delete("rate-limits", "Remove all rate limits").returns(RateLimitsView.class, _ -> {
+                    limiting.clear();
+                    return limits();
+                }));
     }
 
     private LoadBalancingView view() {
@@ -68,18 +63,16 @@ record BalanceRoutes(ManagedNode node) {
         return new StatisticsView(enabled);
     }
 
-    private RateLimitsView limitsAfter(Runnable change) {
-        change.run();
-        return limits();
-    }
-
-    private static Rate rate(Request request) {
-        Fields fields = request.fields();
-        int perSecond = fields.requiredWhole("requests-per-sec", 1, Rate.MAX);
-        int burst = fields.requiredWhole("burst", 1, Rate.MAX);
-        Rate.Count count = fields.has("count") ? fields.oneOf("count", Rate.Count.values()) : Rate.Count.ATTEMPTS;
-        fields.close();
-        return new Rate(perSecond, burst, count);
+    private Route limitRoute(String kind, String summary, Consumer<Rate> setLimit) {
+        return Route.post("rate-limits/" + kind, summary).takes("Rate").returns(RateLimitsView.class, request -> {
+            Fields fields = request.fields();
+            int perSecond = fields.requiredWhole("requests-per-sec", 1, Rate.MAX);
+            int burst = fields.requiredWhole("burst", 1, Rate.MAX);
+            Rate.Count count = fields.has("count") ? fields.oneOf("count", Rate.Count.values()) : Rate.Count.ATTEMPTS;
+            fields.close();
+            setLimit.accept(new Rate(perSecond, burst, count));
+            return limits();
+        });
     }
 
     private RateLimitsView limits() {

@@ -25,7 +25,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -176,7 +175,7 @@ public record ConnectionRoutes(ManagedNode node) {
                                 CountView.class,
                                 request -> new CountView(totals(request).connections())),
                 listing("connections/stats", "Get connection counts by state, and their traffic")
-                        .returns(ConnectionStatsView.class, request -> view(totals(request))));
+                        .returns(ConnectionStatsView.class, this::stats));
     }
 
     private static Route listing(String path, String summary) {
@@ -260,9 +259,10 @@ public record ConnectionRoutes(ManagedNode node) {
         return oneAtATime(() -> node.connections().totals(filter));
     }
 
-    private static ConnectionStatsView view(Totals totals) {
+    private ConnectionStatsView stats(Request request) {
+        Totals totals = totals(request);
         Map<String, Long> byState = new TreeMap<>();
-        totals.byState().forEach((state, count) -> byState.put(state.name().toLowerCase(Locale.ROOT), count));
+        totals.byState().forEach((state, count) -> byState.put(ViewJson.kebab(state), count));
         return new ConnectionStatsView(
                 totals.byState().getOrDefault(Flow.State.ESTABLISHED, 0L),
                 byState,

@@ -56,10 +56,8 @@ final class Fields {
 
     /** Reads a required string. If it is missing or invalid, records an error and returns "". */
     String requiredText(String name, String allowed) {
-        if (!unread.containsKey(name)) {
-            known.add(name);
+        if (!has(name)) {
             errors.add(new Detail(name, "is missing; " + allowed));
-            return "";
         }
         return text(name, allowed).orElse("");
     }
@@ -104,7 +102,7 @@ final class Fields {
 
     /** Reads a required integer. If it is missing or invalid, records an error and returns {@code min}. */
     int requiredWhole(String name, int min, int max) {
-        if (!unread.containsKey(name) || unread.get(name) instanceof Optional<?>) { // a JSON null counts as missing
+        if (!has(name) || unread.get(name) instanceof Optional<?>) { // a JSON null counts as missing
             errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
         }
         return whole(name, min, max).map(Long::intValue).orElse(min);

@@ -88,17 +88,11 @@ final class Dashboard {
             }
         }
 
-        boolean matches(String ifNoneMatch) {
-            return Arrays.stream(ifNoneMatch.split(","))
-                    .map(String::strip)
-                    .anyMatch(List.of("*", tag, "W/" + tag)::contains);
-        }
-
         void answer(Context context) {
             HEADERS.forEach(context::header);
             context.header("ETag", tag);
-            String ifNoneMatch = context.header("If-None-Match");
-            if (ifNoneMatch != null && matches(ifNoneMatch)) {
+            String cached = Objects.requireNonNullElse(context.header("If-None-Match"), "");
+            if (Arrays.stream(cached.split(",")).map(String::strip).anyMatch(List.of("*", tag, "W/" + tag)::contains)) {
                 context.status(304);
             } else {
                 context.contentType(type).result(bytes);

@@ -47,13 +47,9 @@ final class KeyGuesses {
         this.pause = pause;
     }
 
-    private static final class Guesser {
-
-        private final RequestRate rate;
-        private final Deque<ByteBuffer> wrongKeys = new ArrayDeque<>();
-
+    private record Guesser(RequestRate rate, Deque<ByteBuffer> wrongKeys) {
         Guesser(long now) {
-            this.rate = new RequestRate(PER_SECOND, BURST, now);
+            this(new RequestRate(PER_SECOND, BURST, now), new ArrayDeque<>());
         }
 
         boolean mayTry(ByteBuffer key, long now) {

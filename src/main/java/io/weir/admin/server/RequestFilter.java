@@ -44,7 +44,12 @@ final class RequestFilter {
     /** @throws HttpError if the request is refused */
     void pass(Context context) {
         Caller caller = Caller.of(context);
-        refuseOverride(caller);
+        // Javalin would obey this header, which would let a read-only caller make changes.
+        if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
+            String message = "the header " + Header.X_HTTP_METHOD_OVERRIDE
+                    + " is not supported; send the request with the intended method";
+            throw new HttpError(400, "method-override", message);
+        }
         String method = context.req().getMethod();
         boolean isApi = context.path().startsWith("/api");
         // Do not strip a trailing slash from API paths. Otherwise "DELETE connections/$ID" with an empty $ID would
@@ -91,17 +96,6 @@ final class RequestFilter {
             return admission.rights;
         }
         throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
-    }
-
-    /** Rejects Javalin's method override header, because it would let a read-only caller make changes. */
-    private static void refuseOverride(Caller caller) {
-        if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
-            throw new HttpError(
-                    400,
-                    "method-override",
-                    "the header " + Header.X_HTTP_METHOD_OVERRIDE
-                            + " is not supported; send the request with the intended method");
-        }
     }
 
     /** Adds the CORS headers. Access-Control-Allow-Credentials is not needed, as the API key is sent in a header. */

@@ -32,22 +32,17 @@ public final class ApiJson {
     private static final Pattern INTERNALS = Pattern.compile(
             " \\(for \\w+ starting at \\[Source.*|: enable `.*| \\(consider enabling `.*|, from `[^`]*`");
 
-    private static final ObjectMapper MAPPER = mapper();
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(MAX_DEPTH)
+                    .maxTokenCount(Heap.MAX_VALUES)
+                    .build())
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
+            .build();
+    private static final ObjectMapper MAPPER = ViewJson.mapper(FACTORY).build();
 
     private ApiJson() {}
-
-    private static ObjectMapper mapper() {
-        JsonFactory factory = JsonFactory.builder()
-                .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(MAX_DEPTH)
-                        .maxTokenCount(Heap.MAX_VALUES)
-                        .build())
-                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                .build();
-        return ViewJson.mapper(factory)
-                .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
-                .build();
-    }
 
     public static byte[] bytes(Object view) {
         try {

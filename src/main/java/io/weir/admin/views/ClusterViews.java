@@ -7,6 +7,7 @@ import io.weir.api.ClusterStatus;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.NodeId;
 import io.weir.policy.FactCounts;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -144,26 +145,24 @@ public final class ClusterViews {
     public static Map<String, ClusterNodeView> nodes(Cluster cluster, Function<NodeId, List<String>> peerRoles) {
         ClusterStatus status = cluster.status();
         Map<String, ClusterNodeView> nodes = new LinkedHashMap<>();
-        status.nodes().stream()
-                .sorted(Comparator.comparing(ClusterNode::node))
-                .forEach(node -> nodes.putIfAbsent(
-                        node.node().name(),
-                        node(status, node, cluster.nameOf(node.node()), peerRoles.apply(node.node()))));
+        List<ClusterNode> sorted = new ArrayList<>(status.nodes());
+        sorted.sort(Comparator.comparing(ClusterNode::node));
+        for (ClusterNode node : sorted) {
+            NodeId id = node.node();
+            boolean self = status.node().equals(Optional.of(id));
+            ClusterNodeView view = new ClusterNodeView(
+                    cluster.nameOf(id),
+                    node.state(),
+                    self,
+                    node.boot().toString(),
+                    node.address(),
+                    node.since().toMillis(),
+                    node.state().isPresent() && (self || status.isInSync(id)),
+                    peer(status, id).shadows(),
+                    !self && node.state() == ClusterNode.State.ALIVE ? peerRoles.apply(id) : List.of());
+            nodes.putIfAbsent(id.name(), view);
+        }
         return nodes;
-    }
-
-    private static ClusterNodeView node(ClusterStatus status, ClusterNode node, String name, List<String> roles) {
-        boolean self = status.node().equals(Optional.of(node.node()));
-        return new ClusterNodeView(
-                name,
-                node.state(),
-                self,
-                node.boot().toString(),
-                node.address(),
-                node.since().toMillis(),
-                node.state().isPresent() && (self || status.isInSync(node.node())),
-                peer(status, node.node()).shadows(),
-                !self && node.state() == ClusterNode.State.ALIVE ? roles : List.of());
     }
 
     private static ReplicationStatus.Peer peer(ClusterStatus status, NodeId node) {

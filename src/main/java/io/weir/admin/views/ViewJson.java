@@ -29,8 +29,8 @@ public final class ViewJson {
         return JsonMapper.builder(factory)
                 .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
                 .addModule(new SimpleModule()
-                        .addSerializer(Optional.class, new OptionalSerializer())
-                        .addSerializer(Enum.class, new EnumSerializer()));
+                        .addSerializer(Optional.class, new ValueSerializer())
+                        .addSerializer(Enum.class, new ValueSerializer()));
     }
 
     public static String fieldName(RecordComponent component) {
@@ -43,20 +43,14 @@ public final class ViewJson {
                 constant, key -> key.name().toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 
-    @SuppressWarnings("rawtypes")
-    private static final class OptionalSerializer extends JsonSerializer<Optional> {
+    private static final class ValueSerializer extends JsonSerializer<Object> {
         @Override
-        public void serialize(Optional value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            Optional<?> any = value;
-            provider.defaultSerializeValue(any.orElse(null), generator);
-        }
-    }
-
-    @SuppressWarnings("rawtypes")
-    private static final class EnumSerializer extends JsonSerializer<Enum> {
-        @Override
-        public void serialize(Enum value, JsonGenerator generator, SerializerProvider provider) throws IOException {
-            generator.writeString(kebab(value));
+        public void serialize(Object value, JsonGenerator json, SerializerProvider provider) throws IOException {
+            if (value instanceof Optional<?> optional) {
+                provider.defaultSerializeValue(optional.orElse(null), json);
+            } else {
+                json.writeString(kebab((Enum<?>) value));
+            }
         }
     }
 }

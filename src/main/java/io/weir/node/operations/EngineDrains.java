@@ -30,8 +30,9 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        Snapshot begun =
-                commands.executeAndStore(new Event.StartDrain(proxy, target, timeout.map(EngineDrains::aboveZero)));
+        // A timeout of 0 is reserved for drains that Weir starts itself.
+        Optional<Duration> aboveZero = timeout.map(time -> time.toMillis() < 1 ? Duration.ofMillis(1) : time);
+        Snapshot begun = commands.executeAndStore(new Event.StartDrain(proxy, target, aboveZero));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
         drainsOf(target, begun)
                 .filter(status -> proxy.map(status.target().proxy()::equals).orElse(true))
@@ -39,11 +40,6 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
         Thread.ofVirtual().name("drain of " + target).start(() -> awaitEnd(drains, begun, ended));
         return ended.minimalCompletionStage();
-    }
-
-    /** Raises a drain timeout to at least 1 ms. A timeout of 0 is reserved for drains that Weir starts itself. */
-    private static Duration aboveZero(Duration timeout) {
-        return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }
 
     private void awaitEnd(

@@ -163,7 +163,9 @@ public class EngineOperations implements Operations {
         return new Routes() {
             @Override
             public void add(SourceRoute route) {
-                change(Stream.concat(sourceName(route), names(route.group())), new Event.AddRoute(proxy, route));
+                Stream<String> source =
+                        route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of();
+                change(Stream.concat(source, names(route.group())), new Event.AddRoute(proxy, route));
             }
 
             @Override
@@ -354,10 +356,6 @@ public class EngineOperations implements Operations {
         return group.targets().stream()
                 .map(Target::destination)
                 .flatMap(to -> to instanceof Destination.Named named ? Stream.of(named.host()) : Stream.of());
-    }
-
-    private static Stream<String> sourceName(SourceRoute route) {
-        return route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of();
     }
 
     private ProxyStatus require(String proxy) {
