@@ -165,7 +165,6 @@ final class TrafficMetrics {
         return new long[] {forward.packets(), reverse.packets(), forward.bytes(), reverse.bytes()};
     }
 
-    /** Adds one packet sample and one byte sample per traffic direction, from the counters in {@code row}. */
     private static void add(MetricFamily packets, MetricFamily bytes, long[] row, Labels forward, Labels reverse) {
         packets.add(row[0], forward);
         packets.add(row[1], reverse);

@@ -78,7 +78,6 @@ final class Fields {
         return constants[words.indexOf(oneOf(name, words))];
     }
 
-    /** Reads a non-empty list of strings. */
     List<String> texts(String name, String allowed) {
         if (take(name).orElse("") instanceof List<?> list
                 && !list.isEmpty()

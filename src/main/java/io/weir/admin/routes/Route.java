@@ -46,7 +46,6 @@ public record Route(
         WRITE
     }
 
-    /** A parameter in the path or in the query. */
     public record Parameter(String name, boolean inPath, String meaning, Class<?> type) {}
 
     public static final String API = "/api/v1/";

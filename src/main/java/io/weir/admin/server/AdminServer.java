@@ -3,6 +3,7 @@ package io.weir.admin.server;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
+import io.javalin.http.ExceptionHandler;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
@@ -51,7 +52,8 @@ public final class AdminServer implements AutoCloseable {
         RequestFilter filter = new RequestFilter(table, authenticator, node.refused());
         this.server = Javalin.create(config -> {
             listener.configure(config);
-            addRoutes(config, table, filter, node.operations()::status);
+            config.routes.before(filter::pass);
+            addRoutes(config, table, node.operations()::status);
             Dashboard.addRoutes(config);
         });
     }
@@ -110,13 +112,15 @@ public final class AdminServer implements AutoCloseable {
         return new RouteTable(all);
     }
 
-    private static void addRoutes(
-            JavalinConfig config, RouteTable table, RequestFilter filter, Supplier<Snapshot> status) {
+    private static void addRoutes(JavalinConfig config, RouteTable table, Supplier<Snapshot> status) {
         RequestMemoryLimits limits = new RequestMemoryLimits(status);
-        config.routes.before(filter::pass);
-        config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
-        config.routes.exception(
-                HttpResponseException.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
+        ExceptionHandler<Exception> refuse = (failed, context) -> {
+            HttpError error = HttpError.of(failed, status);
+            error.headers().forEach(context::header);
+            ResponseBody.send(context.status(error.status()), error.view());
+        };
+        config.routes.exception(Exception.class, refuse);
+        config.routes.exception(HttpResponseException.class, refuse);
         for (Route route : table.routes()) {
             Handler handler = context -> answer(context, route, limits);
             config.routes.addHttpHandler(HandlerType.findOrCreate(route.method().name()), route.pattern(), handler);
@@ -156,11 +160,6 @@ public final class AdminServer implements AutoCloseable {
         String subject = request.logSubject().map(text -> ": " + text).orElse("");
         LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
         return body;
-    }
-
-    private static void refuse(Context context, HttpError refusal) {
-        refusal.headers().forEach(context::header);
-        ResponseBody.send(context.status(refusal.status()), refusal.view());
     }
 
     public String url() {

@@ -27,7 +27,6 @@ final class Authenticator {
     private final KeyGuesses guesses = new KeyGuesses();
     private volatile Terms terms;
 
-    /** The access settings, and the API keys that were loaded for them. */
     record Terms(AdminApi settings, ApiKeys keys) {
 
         /** @throws IllegalStateException if a key file is invalid */

@@ -73,7 +73,6 @@ final class Dashboard {
     private static final Map<String, File> BY_PATH =
             FILES.stream().map(File::read).collect(Collectors.toUnmodifiableMap(File::path, Function.identity()));
 
-    /** A static file of the dashboard, with its URL path, content type, content and ETag. */
     private record File(String path, String type, byte[] bytes, String tag) {
 
         static File read(String name) {

@@ -94,7 +94,7 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** Moves the {@code count} (1 or more) smallest cursors to new memory and drops the rest. Returns the last kept. */
+    /** Keeps only the {@code count} (1 or more) smallest cursors, in new memory. Returns the largest of them. */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;

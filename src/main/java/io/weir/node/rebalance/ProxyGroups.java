@@ -133,7 +133,6 @@ final class ProxyGroups {
                 .findFirst();
     }
 
-    /** Counts the open connections of each member. */
     void count(TrackedFlows flows) {
         pools.values().forEach(pool -> pool.members.forEach(member -> member.open = 0));
         walk(flows, (member, _) -> member.open++);

@@ -98,7 +98,6 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
         return groups.temporaryWeight().map(weight -> weight + "; try again when it has its full weight");
     }
 
-    /** Lists the limitations that the operator should know before confirming. */
     private List<String> notes(ProxyGroups groups) {
         Settings settings = groups.settings();
         NodeRole role = node.role().get();

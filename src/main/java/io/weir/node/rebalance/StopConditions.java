@@ -22,12 +22,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         this(node, groups, node.role().get(), Set.copyOf(node.counts().failures()));
     }
 
+    /** Describes a change that has made the plan obsolete, or else a failed connection. */
     Optional<String> reason() {
-        return change().or(this::newFailure);
-    }
-
-    /** Describes a change that has made the plan obsolete. */
-    private Optional<String> change() {
         State state = node.engine().state();
         Optional<ProxyGroups> current = node.engine()
                 .snapshot()
@@ -42,7 +38,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
             return Optional.of("a target has failed, or was drained, added or removed");
         }
         return node.role().get().equals(role)
-                ? Optional.empty()
+                ? newFailure()
                 : Optional.of("a VIP has moved, or a node has joined or left");
     }
 
