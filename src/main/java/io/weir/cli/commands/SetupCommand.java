@@ -326,20 +326,20 @@ final class SetupCommand extends Subcommand {
                         + "    # unless it is routed to this host; also needed after a reboot"));
         String restart = setup.bird().isPresent()
                 ? "  usermod -aG bird weir && systemctl restart weir bird"
-                : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
+                : "  systemctl restart weir" + (setup.request().peer().isPresent() ? " keepalived" : "");
         steps.add(restart);
         Optional<String> peerOptions = setup.optionsOfPeer().filter(_ -> isFirst);
         if (peerOptions.isPresent() && shared) {
             steps.add("  weir cluster invite");
             steps.add("and run the command that it prints on the other host, unless you already have.");
         } else if (peerOptions.isPresent()) {
-            steps.add(SetupFiles.copyKeyringCommand(etc, setup.peer().orElseThrow()));
+            steps.add(SetupFiles.copyKeyringCommand(etc, setup.request().peer().orElseThrow()));
             steps.add("and on the other host, unless it is already set up:");
             steps.add("  weir setup " + peerOptions.get() + " --yes");
             steps.add(restart);
         }
         steps.addAll(setup.networkNotes());
-        if (mode() == Mode.DSR) {
+        if (setup.request().mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");
         }
         steps.add("'weir doctor' checks the path between clients and backends.");

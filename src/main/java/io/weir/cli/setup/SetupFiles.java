@@ -72,7 +72,7 @@ public final class SetupFiles {
 
     private SetupFiles(
             Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
-        boolean hasPeer = setup.flatMap(Setup::peer).isPresent();
+        boolean hasPeer = setup.flatMap(own -> own.request().peer()).isPresent();
         this(etc, configuration, setup.flatMap(Setup::keepalived), hasPeer, keys, serviceGroup);
         setup.flatMap(Setup::bird).ifPresent(text -> {
             drafts.add(new Draft(SetupHost.birdFile(etc), text));

@@ -197,8 +197,7 @@ public final class Setup {
         return text.startsWith("[") ? "'" + text + "'" : text;
     }
 
-    /** The peer's fixed address; empty for a single node. */
-    public Optional<IpAddress> peer() {
-        return request.peer();
+    public SetupRequest request() {
+        return request;
     }
 }

@@ -141,6 +141,19 @@ class SetupCommandTest {
                 .endsWith("has used up the token: run 'weir cluster invite' again before you join.\n");
     }
 
+    @ParameterizedTest
+    @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
+    void a_join_mentions_weir_backend_only_if_the_cluster_uses_dsr(String options, boolean isMentioned) {
+        assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
+                .isZero();
+        services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));
+        out.getBuffer().setLength(0);
+
+        assertThat(answer("y", "--join", "10.0.0.252", "--token", "00")).isZero();
+        assertThat(out.toString()).contains("'weir doctor' checks");
+        assertThat(out.toString().contains("'weir backend PROXY'")).isEqualTo(isMentioned);
+    }
+
     @Test
     void setup_prints_the_file_changes_only_with_the_diff_option() {
         assertThat(setup("--yes")).isZero();
