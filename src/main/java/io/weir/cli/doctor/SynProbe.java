@@ -2,7 +2,6 @@ package io.weir.cli.doctor;
 
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.PacketTap;
-import io.weir.linux.net.RawSocket;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -24,17 +23,9 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
+    private static final int ACK_NUMBER_OFFSET = 8;
     private static final int ROUNDS = 3;
     private static final Duration ROUND = Duration.ofMillis(500);
-
-    private static int acknowledgementOffset(Family family) {
-        return TcpSegment.ipHeaderBytes(family) + 8;
-    }
-
-    /** Builds an RST that aborts the probe's handshake, so that the backend does not retransmit its SYN-ACK. */
-    private byte[] reset(int sequence) {
-        return packet(TcpSegment.RST, sequence + 1);
-    }
 
     /**
      * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host has applied
@@ -51,10 +42,6 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
         int start = TcpSegment.ipHeaderBytes(client.family()) - 2 * client.bytes().length;
         return packet.limit() >= start + expected.limit()
                 && packet.slice(start, expected.limit()).equals(expected);
-    }
-
-    private byte[] packet(int flags, int sequence) {
-        return new TcpSegment(client, port, backend.address(), backend.port()).packet(flags, sequence);
     }
 
     /**
@@ -75,23 +62,22 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
                 continue;
             }
             // Use one packet socket for all probes, because each such socket must filter all traffic of the host.
-            try (PacketTap tap = new PacketTap(acknowledgementOffset(family), sequence + 1)) {
+            try (PacketTap tap = new PacketTap(TcpSegment.ipHeaderBytes(family) + ACK_NUMBER_OFFSET, sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);
-                    sent.forEach((probe, via) -> send(probe.packet(TcpSegment.SYN, sequence), probe.backend(), via));
+                    sent.forEach((probe, via) -> probe.send(TcpSegment.SYN, sequence, via));
                     listen(tap, awaited, arrivals);
-                    sent.forEach((probe, via) -> send(probe.reset(sequence), probe.backend(), via));
+                    // Abort the handshakes, so that the backends do not retransmit their SYN-ACKs.
+                    sent.forEach((probe, via) -> probe.send(TcpSegment.RST, sequence + 1, via));
                 }
             }
         }
         return arrivals;
     }
 
-    private static void send(byte[] packet, Endpoint to, String via) {
-        try (RawSocket socket =
-                new RawSocket(to.address().bytes(), NetworkInterfaces.index(via).orElse(0))) {
-            socket.send(packet);
-        }
+    private void send(int flags, int sequence, String via) {
+        int index = NetworkInterfaces.index(via).orElse(0);
+        new TcpSegment(client, port, backend.address(), backend.port()).send(flags, sequence, index);
     }
 
     private static void listen(PacketTap tap, Map<SynProbe, String> awaited, Map<SynProbe, Set<String>> arrivals) {

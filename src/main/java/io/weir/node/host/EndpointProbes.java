@@ -4,7 +4,6 @@ package io.weir.node.host;
 import io.weir.engine.Scheduler;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.RawSocket;
 import io.weir.model.Flow;
 import io.weir.stats.FlowStream;
 import io.weir.stats.FlowStream.ProbeRequest;
@@ -53,11 +52,10 @@ public final class EndpointProbes {
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 
-    /** Sends one probe on a new socket. A shared socket's buffer would fill up with probes that wait for ARP. */
     private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {
-        try (RawSocket socket = new RawSocket(to.address().bytes(), zone)) {
-            socket.send(new TcpSegment(from.address(), from.port(), to.address(), to.port())
-                    .packet(flags, ThreadLocalRandom.current().nextInt()));
+        try {
+            new TcpSegment(from.address(), from.port(), to.address(), to.port())
+                    .send(flags, ThreadLocalRandom.current().nextInt(), zone);
         } catch (KernelException refused) {
             if (!hasWarned) {
                 hasWarned = true;

@@ -8,9 +8,9 @@ public record Finding(Level level, String text) {
 
     /** The severity of a finding, with the most severe first. */
     public enum Level {
-        /** The check found a fault that stops traffic. */
+        /** A fault that stops traffic. */
         PROBLEM("✗"),
-        /** The check found something that may stop traffic, or may admit unwanted traffic. */
+        /** Something that may stop traffic, or may admit unwanted traffic. */
         WARNING("!"),
         GOOD("✓");
 

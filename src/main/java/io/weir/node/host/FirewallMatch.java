@@ -12,6 +12,7 @@ enum FirewallMatch {
     /** The expression is not supported, or depends on an unknown property of the packet. */
     MAYBE;
 
+    /** Three-valued logic: NO if either operand is NO, YES if both are YES, and otherwise MAYBE. */
     FirewallMatch and(FirewallMatch other) {
         return this == YES || other == NO ? other : this;
     }

@@ -4,7 +4,8 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. Empty ports and all fields that are not listed here are unknown.
+ * A sample packet for evaluating nftables rules. A port is empty if it is unknown. A rule that tests an unknown port,
+ * or a field that is not listed here, may or may not match.
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables

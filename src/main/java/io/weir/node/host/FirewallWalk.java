@@ -103,10 +103,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         if (matches == FirewallMatch.NO) {
             return Optional.empty();
         }
-        if (verdict.isEmpty()) {
-            return Optional.of(Outcome.UNSURE);
-        }
-        String name = verdict.fieldNames().next();
+        String name = FirewallMatch.kindOf(verdict);
         Outcome outcome = switch (name) {
             case "drop", "reject" -> Outcome.DROPPED;
             case "accept", "masquerade", "snat" -> Outcome.ACCEPTED;

@@ -36,7 +36,6 @@ public final class HeapWatch {
         }
     }
 
-    /** Whether a garbage collection is due, because the old generation has more than doubled since the last one. */
     static boolean isDue(long used, long bytesAfterLastGc) {
         return used > MIN_BYTES && used > 2 * bytesAfterLastGc;
     }

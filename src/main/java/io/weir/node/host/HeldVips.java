@@ -3,7 +3,6 @@ package io.weir.node.host;
 import io.weir.config.setup.Network.Held;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DataplaneException;
-import io.weir.engine.image.Image.ServiceKey;
 import io.weir.linux.KernelFile;
 import io.weir.linux.files.Trust;
 import io.weir.model.IpAddress;
@@ -13,6 +12,7 @@ import io.weir.policy.VipRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,14 +42,23 @@ public final class HeldVips {
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
-        return listeners(pinPath)
-                .map(listeners -> of(roles, hasVrrpSocket() || keepalived().isPresent(), listeners, addresses()))
-                .orElse(List.of());
+        Set<Optional<IpAddress>> listeners = new HashSet<>();
+        try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
+            if (pinned == null) {
+                return List.of();
+            }
+            pinned.read().services().keySet().forEach(key -> listeners.add(key.address()));
+        } catch (DataplaneException otherVersion) {
+            // Without listeners, the result is based on the VRRP roles.
+        }
+        Map<IpAddress, String> addresses = HostAddresses.held().stream()
+                .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
+        return of(roles, hasVrrpSocket() || keepalived().isPresent(), listeners, addresses);
     }
 
     /**
      * @param roles this host's last reported role (such as master or backup) in each VRRP instance
-     * @param listeners the listeners' addresses; an empty value means any address
+     * @param listeners the listeners' addresses; an empty value means any address, and an empty set unreadable maps
      * @param addresses this host's addresses, with their interfaces
      */
     static List<String> of(
@@ -76,28 +85,6 @@ public final class HeldVips {
                 .filter(instance -> roles.get(instance) instanceof VipRole.Master)
                 .map(instance -> "those of " + instance)
                 .toList();
-    }
-
-    /** Returns the listeners' addresses: no set if no BPF maps are pinned, and an empty set if they are unreadable. */
-    private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
-        try {
-            return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
-        } catch (DataplaneException otherVersion) {
-            return Optional.of(Set.of());
-        }
-    }
-
-    private static Set<Optional<IpAddress>> listeners(PinnedDataplane pinned) {
-        try (pinned) {
-            return pinned.read().services().keySet().stream()
-                    .map(ServiceKey::address)
-                    .collect(Collectors.toUnmodifiableSet());
-        }
-    }
-
-    private static Map<IpAddress, String> addresses() {
-        return HostAddresses.held().stream()
-                .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
     }
 
     /**
@@ -135,7 +122,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** The VIPs in the running keepalived's file; empty if it may not list all, for example because of variables. */
+    /** Returns the VIPs in keepalived's file. Empty if keepalived is not running, or the list may be incomplete. */
     static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)

@@ -98,8 +98,12 @@ public final class HostObstacles {
         findPaths(_ -> true);
         Optional<Finding> exposed = settings.guards().protectTargets()
                 ? Optional.empty()
-                : host.exposedTargets().of(services(HostObstacles::isRouted), paths);
+                : ExposedTargets.behind(host.firewall()).of(services(HostObstacles::isRouted), paths);
         return concat(exposed.stream().toList(), checkSources(sources -> sources.risks(moving)));
+    }
+
+    private List<Finding> obstaclesAndRisks(Predicate<String> handlesReplies) {
+        return concat(obstacles(handlesReplies), risks(HeldVips::configuredVips));
     }
 
     private List<Finding> checkSources(Function<SourceObstacles, Stream<Finding>> check) {
@@ -116,8 +120,7 @@ public final class HostObstacles {
 
     /** Finds host settings that would block or endanger this configuration's traffic. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
-        HostObstacles check = new HostObstacles(desired);
-        return concat(check.obstacles(handlesReplies(desired)), check.risks(HeldVips::configuredVips));
+        return new HostObstacles(desired).obstaclesAndRisks(handlesReplies(desired));
     }
 
     /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
@@ -158,10 +161,7 @@ public final class HostObstacles {
 
     /** Lists the host settings that block a newly started node's traffic, followed by any warnings. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
-        return describe(() -> {
-            HostObstacles check = new HostObstacles(snapshot);
-            return concat(check.obstacles(attached(snapshot)::contains), check.risks(HeldVips::configuredVips));
-        });
+        return describe(() -> new HostObstacles(snapshot).obstaclesAndRisks(attached(snapshot)::contains));
     }
 
     /** Runs a check, and returns the text of each finding. If the check fails, returns one line with the error. */

@@ -141,7 +141,8 @@ public final class HostWatch implements AutoCloseable {
 
     /**
      * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", where the
-     * replies arrive after a takeover from a peer. Targets such as 127.0.0.1 are omitted, as no peer has flows to them.
+     * replies arrive for flows that this node takes over from a peer. Targets such as 127.0.0.1 are omitted, because no
+     * peer can have a flow to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

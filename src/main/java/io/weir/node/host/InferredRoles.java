@@ -41,9 +41,10 @@ public final class InferredRoles implements VipWatch.Inference {
      * keepalived processes first. Weir may be unable to see those processes, so it also tries the default path.
      */
     private static Optional<KeepalivedFile> file(Path fifo) {
-        Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));
-        return Stream.concat(commands, Stream.of(List.<String>of()))
-                .map(KeepalivedFile::namedBy)
+        Stream<Path> named = ProcessHandle.allProcesses()
+                .flatMap(process -> keepalived(process.pid()))
+                .map(KeepalivedFile::namedBy);
+        return Stream.concat(named, Stream.of(KeepalivedFile.DEFAULT_PATH))
                 .distinct()
                 .filter(Files::isRegularFile)
                 .flatMap(InferredRoles::read)

@@ -23,31 +23,17 @@ import java.util.stream.Stream;
  * because the data path forwards them. The firewall sees only packets to targets on this host, and replies that arrive
  * on interfaces without the data path.
  */
-public final class Obstacles {
+public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
 
     static final int MAX_FINDINGS = 20;
 
     private static final int BFD_PORT = 3784;
 
-    private final Optional<Firewall> firewall;
-    private final List<Held> addresses;
-    private final Forwarding kernel;
-
     public record Service(Listen listen, Set<Endpoint> targets) {}
-
-    Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
-        this.firewall = firewall;
-        this.addresses = List.copyOf(addresses);
-        this.kernel = kernel;
-    }
 
     /** Reads the firewall, addresses and forwarding settings of the calling thread's network namespace. */
     public static Obstacles ofThisHost() {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
-    }
-
-    ExposedTargets exposedTargets() {
-        return ExposedTargets.behind(firewall);
     }
 
     /** Whether the firewall filters forwarded packets. If it does not, {@link #of} needs no paths. */
@@ -85,38 +71,26 @@ public final class Obstacles {
 
     /** Returns a finding if the firewall drops the connections from peers that arrive on this interface. */
     public Optional<Finding> ofPeers(String from, Family family, int port) {
-        FirewallPacket packet = FirewallPacket.input(family, "tcp", from, Optional.of(port));
-        return droppedInput("connections from peers", "tcp dport " + port, "--add-port=" + port + "/tcp", packet);
+        return droppedInput("connections from peers", FirewallPacket.input(family, "tcp", from, Optional.of(port)))
+                .map(Finding::problem);
     }
 
     /** Reports a firewall that drops VRRP advertisements. Without them, two nodes would take the same VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
-        FirewallPacket packet = FirewallPacket.input(family, "vrrp", from, Optional.empty());
-        return droppedInput("VRRP adverts", "meta l4proto 112", "--add-protocol=vrrp", packet);
+        return droppedInput("VRRP adverts", FirewallPacket.input(family, "vrrp", from, Optional.empty()))
+                .map(Finding::problem);
     }
 
     /** Warns about a firewall that drops BFD. BGP itself needs no rule, because BIRD connects to the routers. */
     public Optional<Finding> ofBfd(String from, Family family) {
         FirewallPacket packet = FirewallPacket.input(family, "udp", from, Optional.of(BFD_PORT));
-        String option = "--add-port=" + BFD_PORT + "/udp";
-        return droppedInput("the routers' BFD packets", "udp dport " + BFD_PORT, option, packet)
-                .map(dropped -> Finding.warning(dropped.text()));
+        return droppedInput("the routers' BFD packets", packet).map(Finding::warning);
     }
 
-    private Optional<Finding> droppedInput(String what, String match, String firewalldOption, FirewallPacket packet) {
+    private Optional<String> droppedInput(String traffic, FirewallPacket packet) {
+        String port = packet.destinationPort().map(String::valueOf).orElse("");
         return firewall.flatMap(rules -> rules.dropping(packet))
-                .map(place -> Firewall.isFirewalld(place)
-                        ? "firewalld drops " + what + ": " + firewallCmd(packet, firewalldOption)
-                        : "the firewall (" + place + ") drops " + what + ": accept them there, as with nft insert rule "
-                                + place + " iifname \"" + packet.from() + "\" " + match + " accept")
-                .map(Finding::problem);
-    }
-
-    private String firewallCmd(FirewallPacket packet, String options) {
-        String zone = firewall.flatMap(rules -> rules.firewalldZone(packet))
-                .map(name -> "--zone=" + name + " ")
-                .orElse("");
-        return "firewall-cmd --permanent " + zone + options + " && firewall-cmd --reload";
+                .map(chain -> advice(chain, traffic, "them", packet, port));
     }
 
     /** Checks the packets from clients on the interface {@code from} to a target on this host. */
@@ -158,13 +132,20 @@ public final class Obstacles {
         }
         FirewallPacket packet = sample.apply(listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp");
         String ports = target.hasPort() ? target.portText() : listen.portsText();
-        String match = packet.protocol()
-                + (packet.sourcePort().isPresent() ? " sport " : " dport ")
-                + (ports.contains(",") ? "{ " + ports + " }" : ports);
-        return chain.map(place -> Firewall.isFirewalld(place)
-                ? "firewalld drops " + traffic + ": " + firewalldRemedy(packet, ports)
-                : "the firewall (" + place + ") drops " + traffic + ": accept it there, as with nft insert rule "
-                        + place + " iifname \"" + packet.from() + "\" " + match + " accept");
+        return chain.map(name -> advice(name, traffic, "it", packet, ports));
+    }
+
+    /** @param ports the ports and ranges to open, separated by commas; ignored for VRRP */
+    private String advice(String chain, String traffic, String pronoun, FirewallPacket packet, String ports) {
+        if (Firewall.isFirewalld(chain)) {
+            return "firewalld drops " + traffic + ": " + firewalldRemedy(packet, ports);
+        }
+        String field = packet.protocol() + (packet.sourcePort().isPresent() ? " sport " : " dport ");
+        String value = ports.contains(",") ? "{ " + ports + " }" : ports;
+        String match = packet.protocol().equals("vrrp") ? "meta l4proto 112" : field + value;
+        return "the firewall (" + chain + ") drops " + traffic + ": accept " + pronoun
+                + " there, as with nft insert rule " + chain + " iifname \"" + packet.from() + "\" " + match
+                + " accept";
     }
 
     private String firewalldRemedy(FirewallPacket packet, String ports) {
@@ -176,7 +157,10 @@ public final class Obstacles {
         String options = Stream.of(ports.split(","))
                 .map(range -> "--add-port=" + range + "/" + packet.protocol())
                 .collect(Collectors.joining(" "));
-        return firewallCmd(packet, options);
+        Optional<String> zone = firewall.flatMap(rules -> rules.firewalldZone(packet));
+        return "firewall-cmd --permanent "
+                + zone.map(name -> "--zone=" + name + " ").orElse("")
+                + (packet.protocol().equals("vrrp") ? "--add-protocol=vrrp" : options) + " && firewall-cmd --reload";
     }
 
     /**

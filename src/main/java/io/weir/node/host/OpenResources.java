@@ -17,12 +17,10 @@ public final class OpenResources implements AutoCloseable {
     /** Closes all resources, even if some of them throw. The last exception is propagated. */
     @Override
     public void close() {
-        try {
-            while (!open.isEmpty()) {
+        if (!open.isEmpty()) {
+            try {
                 open.pop().run();
-            }
-        } finally {
-            if (!open.isEmpty()) {
+            } finally {
                 close();
             }
         }

@@ -11,6 +11,7 @@ import io.weir.model.Settings;
 import io.weir.model.SourceNetworks;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -105,8 +106,8 @@ record SourceObstacles(
     }
 
     private Stream<SourceUse> uses() {
-        return SourceUses.of(proxy, settings, new TreeSet<>(targets), host, routes).stream()
-                .filter(use -> use.address().isPresent());
+        List<SourceUse> uses = new SourceUses(proxy, settings, host, routes).towards(new TreeSet<>(targets));
+        return uses.stream().filter(use -> use.address().isPresent());
     }
 
     private Optional<String> unusable(SourceUse use) {
@@ -181,9 +182,8 @@ record SourceObstacles(
                         .anyMatch(network -> network.contains(address)
                                 && (link.contains(address) || network.contains(link.address()))))
                 .findFirst()
-                .map(
-                        link -> "the source network of " + address + " overlaps " + link
-                                + ", whose hosts reach each other without a router: write an unused prefix in :source-networks");
+                .map(link -> "the source network of " + address + " overlaps " + link + ", whose hosts reach each"
+                        + " other without a router: write an unused prefix in :source-networks");
     }
 
     /**

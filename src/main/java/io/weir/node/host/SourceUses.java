@@ -27,9 +27,11 @@ import java.util.stream.Stream;
  * Determines which source addresses a proxy's targets see. This mirrors the data path's choice for each flow in {@code
  * bpf/mode/full_nat.h}.
  */
-public final class SourceUses {
-
-    private SourceUses() {}
+public record SourceUses(
+        Proxy proxy,
+        Settings settings,
+        HostAddresses host,
+        Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
     public static List<SourceUse> of(Snapshot snapshot) {
         List<ProxyStatus> translating = snapshot.proxies().stream()
@@ -43,7 +45,8 @@ public final class SourceUses {
         List<SourceUse> uses = new ArrayList<>();
         try (RoutesToTargets routes = new RoutesToTargets()) {
             for (ProxyStatus status : translating) {
-                uses.addAll(of(status.proxy(), settings, status.endpoints().toList(), host, routes::toLocalOrRemote));
+                SourceUses sources = new SourceUses(status.proxy(), settings, host, routes::toLocalOrRemote);
+                uses.addAll(sources.towards(status.endpoints().toList()));
             }
         }
         return List.copyOf(uses);
@@ -56,7 +59,8 @@ public final class SourceUses {
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
         try (RoutesToTargets routes = new RoutesToTargets()) {
-            return of(proxy, settings, List.of(target), host, routes::toLocalOrRemote).stream()
+            SourceUses sources = new SourceUses(proxy, settings, host, routes::toLocalOrRemote);
+            return sources.towards(List.of(target)).stream()
                     .filter(use -> use.origin() != Origin.HOST)
                     .flatMap(use -> use.address().stream())
                     .filter(host.ethernet()::containsKey)
@@ -68,20 +72,14 @@ public final class SourceUses {
      * Returns the source NAT addresses that one proxy's targets see. A target on this host normally sees the clients'
      * own addresses. So such a target is included only if its connections are translated between IPv4 and IPv6.
      */
-    static List<SourceUse> of(
-            Proxy proxy,
-            Settings settings,
-            Collection<Endpoint> targets,
-            HostAddresses host,
-            Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
+    List<SourceUse> towards(Collection<Endpoint> targets) {
         Map<SourceUse, Integer> counts = new LinkedHashMap<>();
         Set<Family> crossed = crossedFamilies(proxy, targets);
         for (Endpoint target : targets) {
             boolean isCrossed = crossed.contains(target.address().family());
             boolean getsOwnFamily = proxy.translatesSource() && !host.has(target.address());
             if (getsOwnFamily || isCrossed) {
-                seenBy(target, proxy, settings, routes.apply(target), getsOwnFamily, isCrossed)
-                        .forEach(use -> counts.merge(use, 1, Integer::sum));
+                seenBy(target, getsOwnFamily, isCrossed).forEach(use -> counts.merge(use, 1, Integer::sum));
             }
         }
         List<SourceUse> uses = new ArrayList<>();
@@ -89,7 +87,7 @@ public final class SourceUses {
         return uses;
     }
 
-    /** Returns the families of the targets that serve the other family: IPv4 if IPv6 clients go to IPv4 targets. */
+    /** Returns the families to which clients are translated, such as IPv4 if IPv6 clients go to IPv4 targets. */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
@@ -105,13 +103,8 @@ public final class SourceUses {
      * @param getsOwnFamily whether source NAT applies to clients that have the same address family as the target
      * @param isCrossed whether the target also serves clients of the other address family (IPv4 or IPv6)
      */
-    private static Stream<SourceUse> seenBy(
-            Endpoint target,
-            Proxy proxy,
-            Settings settings,
-            Optional<RoutesToTargets.Route> route,
-            boolean getsOwnFamily,
-            boolean isCrossed) {
+    private Stream<SourceUse> seenBy(Endpoint target, boolean getsOwnFamily, boolean isCrossed) {
+        Optional<RoutesToTargets.Route> route = routes.apply(target);
         if (route.isEmpty()) {
             return Stream.of(new SourceUse(proxy.name(), Optional.empty(), Origin.NO_ROUTE, 1));
         }

@@ -38,7 +38,10 @@ public final class SystemdNotifier implements AutoCloseable {
     private volatile String sentStatus = "";
     private boolean failing;
 
-    /** {@code nonBlockingSender} throws instead of blocking. A responsive node is one that still handles events. */
+    /**
+     * @param nonBlockingSender sends a message, and throws instead of blocking
+     * @param isResponsive whether the node still handles events
+     */
     SystemdNotifier(
             Consumer<String> blockingSender,
             Consumer<String> nonBlockingSender,

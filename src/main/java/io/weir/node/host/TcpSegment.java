@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
+import io.weir.linux.net.RawSocket;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
@@ -20,7 +21,14 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
         return family == Family.V4 ? 20 : 40;
     }
 
-    public byte[] packet(int flags, int sequence) {
+    /** Sends on a new socket, because a shared socket's buffer would fill up with segments that wait for ARP. */
+    public void send(int flags, int sequence, int interfaceIndex) {
+        try (RawSocket socket = new RawSocket(destination.bytes(), interfaceIndex)) {
+            socket.send(packet(flags, sequence));
+        }
+    }
+
+    private byte[] packet(int flags, int sequence) {
         int header = ipHeaderBytes(source.family());
         ByteBuffer packet = ByteBuffer.allocate(header + TCP_BYTES);
         if (source.family() == Family.V4) { // the IPv4 header: RFC 791, section 3.1

@@ -32,7 +32,7 @@ public final class VipFile {
     public static void start(
             Scheduler scheduler, Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
         LineFile file = RuntimeFile.VIPS.of(pinPath);
-        Runnable update = () -> update(file, snapshots.get(), nodes);
+        Runnable update = () -> file.update(lines(snapshots.get(), nodes), "new VIPs do not reach keepalived");
         try {
             update.run();
         } catch (RuntimeException failed) {
@@ -41,18 +41,15 @@ public final class VipFile {
         scheduler.every("vips", INTERVAL, update);
     }
 
-    private static void update(LineFile file, Snapshot snapshot, Supplier<Set<String>> nodes) {
-        List<String> lines = snapshot.desired()
-                .filter(desired -> desired.settings().control().vrrpNotifyFifo().isPresent())
-                .map(desired -> lines(desired, HostAddresses.read(), nodes.get()))
-                .orElse(List.of());
-        file.update(lines, "new VIPs do not reach keepalived");
-    }
-
-    private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
+    private static List<String> lines(Snapshot snapshot, Supplier<Set<String>> nodes) {
+        Desired desired = snapshot.desired().orElse(null);
+        if (desired == null || desired.settings().control().vrrpNotifyFifo().isEmpty()) {
+            return List.of();
+        }
+        HostAddresses host = HostAddresses.read();
         // The lines must be the same on master and backup, so ignore the /32 and /128 subnets of the master's VIPs.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
-        return floating(desired, nodes)
+        return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();
     }

@@ -44,7 +44,7 @@ public final class FailingProxies {
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** Failures are ignored this long after the connection began, plus {@code :syn-timeout-sec} if it timed out. */
+    /** Failed connections that began longer ago are ignored. After a timeout, {@code :syn-timeout-sec} is added. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
     /** Reading the counters is slow, so the pause between reads grows with their number: 8 s for 16,000 targets. */
@@ -148,23 +148,20 @@ public final class FailingProxies {
         // Ignore refused connections if the proxy listens on several ports, as for passive FTP. The targets normally
         // have some of those ports closed, so a port scan would cause refusals.
         boolean countsRefusals = !status.proxy().listen().hasPorts();
-        return recent.stream()
-                        .filter(failed -> failed.failure() == Failure.UNANSWERED
-                                || (countsRefusals && failed.failure() == Failure.REFUSED))
-                        .filter(failed -> failed.time().isAfter(progress.since()))
-                        .count()
-                >= MIN_FAILURES;
+        long failures = recent.stream()
+                .filter(failed -> failed.time().isAfter(progress.since()))
+                .map(FailedConnection::failure)
+                .filter(failure -> failure == Failure.UNANSWERED || (countsRefusals && failure == Failure.REFUSED))
+                .count();
+        return failures >= MIN_FAILURES;
     }
 
     private static Outage outage(Proxy proxy) {
-        return new Outage(
-                Outage.Kind.CONNECTIONS_FAIL,
-                proxy.name(),
-                "all recent TCP connections of " + proxy.name()
-                        + " were refused or unanswered: check that the servers are up, and that "
-                        + (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT
-                                ? "their firewalls allow Weir's source address"
-                                : "their route to the clients leads through Weir")
-                        + "; see 'weir connections --failed' and 'weir doctor'");
+        String advice = proxy.option(ProxyOption.MODE) == Mode.FULL_NAT
+                ? "their firewalls allow Weir's source address"
+                : "their route to the clients leads through Weir";
+        String text = "all recent TCP connections of " + proxy.name() + " were refused or unanswered: check that the"
+                + " servers are up, and that " + advice + "; see 'weir connections --failed' and 'weir doctor'";
+        return new Outage(Outage.Kind.CONNECTIONS_FAIL, proxy.name(), text);
     }
 }

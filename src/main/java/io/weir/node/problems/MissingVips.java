@@ -2,6 +2,7 @@ package io.weir.node.problems;
 
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
@@ -110,7 +111,10 @@ public final class MissingVips {
                 .filter(role -> role.getValue() instanceof VipRole.Master)
                 .map(role -> role.getValue().since() + " " + role.getKey())
                 .collect(Collectors.toSet());
-        boolean isAlone = roles.isEmpty() && isAlone(settings);
+        boolean mayHavePeer = hasSeenVrrp
+                || settings.control().vrrpNotifyFifo().isPresent()
+                || settings.control().cluster().enabled();
+        boolean isAlone = roles.isEmpty() && !mayHavePeer;
         boolean needsAll = isAlone || (!roles.isEmpty() && masters.size() == roles.size());
         Map<IpAddress, String> vips = vips(snapshot);
         held.keySet().retainAll(vips.keySet());
@@ -121,10 +125,9 @@ public final class MissingVips {
                 host.answering(vip).ifPresent(name -> held.put(vip, new Holding(name, masters)));
                 return;
             }
-            Optional<Holding> lost = Optional.ofNullable(held.get(vip))
-                    .filter(last -> isAlone || (!last.masters().isEmpty() && masters.containsAll(last.masters())));
-            if (lost.isPresent()) {
-                outages.add(lost(vip, lost.get().interfaceName(), isAlone));
+            Holding last = held.get(vip);
+            if (last != null && (isAlone || (!last.masters().isEmpty() && masters.containsAll(last.masters())))) {
+                outages.add(lost(vip, last.interfaceName(), isAlone));
             } else if (needsAll && host.isOnLink(vip)) {
                 outages.add(missing(vip, listening, isAlone));
             }
@@ -145,21 +148,14 @@ public final class MissingVips {
                 .filter(_ -> areRolesStale);
     }
 
-    /** Whether this host seems to have no failover peer: it has no VRRP daemon, no notify FIFO and no cluster. */
-    private boolean isAlone(Settings settings) {
-        return !hasSeenVrrp
-                && settings.control().vrrpNotifyFifo().isEmpty()
-                && !settings.control().cluster().enabled();
-    }
-
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
         HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))
                 .map(Proxy::listen)
-                .filter(listen -> !listen.interfaces().isEmpty())
-                .forEach(listen -> listen.address()
-                        .ifPresent(
-                                vip -> vips.putIfAbsent(vip, listen.interfaces().getFirst())));
+                .filter(listen ->
+                        listen.address().isPresent() && !listen.interfaces().isEmpty())
+                .forEach(listen -> vips.putIfAbsent(
+                        listen.address().get(), listen.interfaces().getFirst()));
         return vips;
     }
 
@@ -180,6 +176,6 @@ public final class MissingVips {
     }
 
     private static String addCommand(IpAddress vip, String interfaceName) {
-        return "ip address add " + vip + "/" + vip.family().bits() + " dev " + interfaceName;
+        return "ip address add " + Cidr.of(vip) + " dev " + interfaceName;
     }
 }

@@ -40,7 +40,7 @@ public final class KeepalivedFile {
     private boolean followsWeir;
     private boolean tracksReadiness;
 
-    /** Throws {@link UncheckedIOException} if {@link KeepalivedReader} cannot read the file or an included file. */
+    /** Throws {@link UncheckedIOException} if the file or an included file cannot be read. */
     public KeepalivedFile(Path path) {
         this.path = path;
         KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);

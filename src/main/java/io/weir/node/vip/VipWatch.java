@@ -155,7 +155,7 @@ public final class VipWatch implements AutoCloseable {
                 String instance = words.group(2);
                 forgetOthersIfRestarted(instance, reported.get());
                 change = update(instance, reported.get());
-                isValid = roles.containsKey(instance);
+                isValid = roles.containsKey(instance); // false beyond MAX_INSTANCES
             }
             if (!isValid) {
                 logFirstBadLine(line);
@@ -180,19 +180,17 @@ public final class VipWatch implements AutoCloseable {
         long now = System.currentTimeMillis();
         VipRole before = roles.get(instance);
         if (before == null) {
-            return roles.size() == MAX_INSTANCES
-                    ? Optional.empty()
-                    : Optional.of(put(instance, VipRole.first(reported, now), ""));
+            return roles.size() == MAX_INSTANCES ? Optional.empty() : put(instance, VipRole.first(reported, now), "");
         }
         Transition<VipRole> next = before.on(reported, now);
-        return next.isChange() ? Optional.of(put(instance, next.state(), next.why())) : Optional.empty();
+        return next.isChange() ? put(instance, next.state(), next.why()) : Optional.empty();
     }
 
-    private VipNotice put(String instance, VipRole role, String reason) {
+    private Optional<VipNotice> put(String instance, VipRole role, String reason) {
         Map<String, VipRole> changed = new HashMap<>(roles);
         changed.put(instance, role);
         setRoles(changed);
-        return new VipNotice(instance, role, reason);
+        return Optional.of(new VipNotice(instance, role, reason));
     }
 
     private void setRoles(Map<String, VipRole> next) {

@@ -6,6 +6,7 @@ import io.weir.config.setup.Network.Held;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
 import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
@@ -129,5 +130,33 @@ class ObstaclesTest {
                 .isEmpty();
         List<Service> elsewhere = List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE)));
         assertThat(host(ignoring).of(elsewhere, Map.of(), _ -> true)).isEmpty();
+    }
+
+    @Test
+    void advice_for_peers_vrrp_and_bfd_names_the_port_or_protocol() throws Exception {
+        assertThat(adviceIfInputIsDroppedIn("firewalld"))
+                .containsExactly(
+                        "firewalld drops connections from peers: firewall-cmd --permanent --add-port=7946/tcp && firewall-cmd --reload",
+                        "firewalld drops VRRP adverts: firewall-cmd --permanent --add-protocol=vrrp && firewall-cmd --reload",
+                        "firewalld drops the routers' BFD packets: firewall-cmd --permanent --add-port=3784/udp && firewall-cmd --reload");
+        String nft =
+                "the firewall (inet filter in) drops %s: accept them there, as with nft insert rule inet filter in iifname \"eth0\" %s accept";
+        assertThat(adviceIfInputIsDroppedIn("filter"))
+                .containsExactly(
+                        nft.formatted("connections from peers", "tcp dport 7946"),
+                        nft.formatted("VRRP adverts", "meta l4proto 112"),
+                        nft.formatted("the routers' BFD packets", "udp dport 3784"));
+    }
+
+    private static List<String> adviceIfInputIsDroppedIn(String table) throws Exception {
+        String rules = """
+                {"nftables": [{"chain":
+                  {"family": "inet", "table": "%s", "name": "in", "hook": "input", "policy": "drop"}}]}""".formatted(table);
+        Firewall firewall = Firewall.parse(rules.getBytes(StandardCharsets.UTF_8));
+        Obstacles host = new Obstacles(Optional.of(firewall), List.of(), new Forwarding(_ -> "", _ -> List.of()));
+        return Finding.texts(List.of(
+                host.ofPeers("eth0", Family.V4, 7946).orElseThrow(),
+                host.ofAdverts("eth0", Family.V4).orElseThrow(),
+                host.ofBfd("eth0", Family.V4).orElseThrow()));
     }
 }

@@ -79,7 +79,7 @@ class SourceObstaclesTest {
         }
 
         List<SourceUse> uses() {
-            return SourceUses.of(proxy(), desired.settings(), List.of(target), host, Node::route);
+            return new SourceUses(proxy(), desired.settings(), host, Node::route).towards(List.of(target));
         }
 
         Stream<String> obstacles(boolean catchesReplies) {
