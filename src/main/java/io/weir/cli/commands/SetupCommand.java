@@ -4,7 +4,7 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
-import io.weir.cli.doctor.SetupChecks;
+import io.weir.cli.doctor.Doctor;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.cli.setup.SetupUndo;
@@ -144,20 +144,24 @@ final class SetupCommand extends Subcommand {
     @Override
     public Integer call() {
         if (undo) {
-            return undo();
+            undo();
+        } else if (join != null || token.isGiven()) {
+            join();
+        } else if (from != null) {
+            switchOver(from);
+        } else {
+            setUpFromScratch();
         }
-        if (join != null || token.isGiven()) {
-            return join();
-        }
-        if (from != null) {
-            return switchOver(from);
-        }
+        return ExitCode.DONE;
+    }
+
+    private void setUpFromScratch() {
         Setup setup = setup();
         SetupFiles files = new SetupFiles(etc, setup);
         files.requireValid(services());
         setup.sourceWarnings().forEach(out()::println);
         setup.timerAdvice().ifPresent(out()::println);
-        return write(files, nextSteps(setup, true));
+        write(files, nextSteps(setup, true));
     }
 
     private Setup setup() {
@@ -173,7 +177,7 @@ final class SetupCommand extends Subcommand {
         return shared ? setup.shared() : setup;
     }
 
-    private int write(SetupFiles files, List<String> nextSteps) {
+    private void write(SetupFiles files, List<String> nextSteps) {
         (diff || dryRun ? files.difference() : files.summary()).forEach(out()::println);
         files.warnings().forEach(out()::println);
         if (!diff && !dryRun && !yes && files.isChanged()) {
@@ -184,7 +188,7 @@ final class SetupCommand extends Subcommand {
         }
         out().flush();
         if (dryRun) {
-            return ExitCode.DONE;
+            return;
         }
         String noTerminal =
                 "nothing was written: there is no terminal to confirm on; --yes writes without confirmation";
@@ -194,13 +198,12 @@ final class SetupCommand extends Subcommand {
             files.write(services()).forEach(out()::println);
         } else {
             out().println("nothing was written" + (join == null ? "" : ", but the token is used up"));
-            return ExitCode.DONE;
+            return;
         }
         if (isForThisHost()) {
-            SetupChecks.warnings(etc, services()).forEach(out()::println);
+            Doctor.afterSetup(etc, services()).stream().distinct().forEach(text -> out().println("warning: " + text));
         }
         nextSteps.forEach(out()::println);
-        return ExitCode.DONE;
     }
 
     /** Whether the files are written to /etc. If --etc names another directory, they may be for another host. */
@@ -208,37 +211,45 @@ final class SetupCommand extends Subcommand {
         return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }
 
-    private int undo() {
+    private void undo() {
         refuseIf(
                 hasOptionsOtherThan("undo"),
                 "--undo takes only --etc, --dry-run and --yes: leave the other options out");
         SetupUndo steps = new SetupUndo(etc, services());
         steps.plan().forEach(out()::println);
         if (dryRun) {
-            return ExitCode.DONE;
+            return;
         }
         String noTerminal = "nothing was changed, because there is no terminal to confirm on: add --yes";
-        if (!yes && !isConfirmed("Undo the setup?", noTerminal)) {
+        if (yes || isConfirmed("Undo the setup?", noTerminal)) {
+            steps.run(isForThisHost(), out());
+        } else {
             out().println("nothing was changed");
-            return ExitCode.DONE;
         }
-        return steps.run(isForThisHost(), out());
     }
 
-    private int switchOver(Path file) {
+    private void switchOver(Path file) {
         refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
                 hasOptionsOtherThan("from|peer|shared|source-address") || peers.size() > 1,
                 "--from takes the services from its file and keeps the VRRP settings of keepalived.conf. It accepts only"
                         + " --shared, --source-address and one --peer, or --join with a token: leave the other options out");
-        Switchover switchover = new Switchover(services(), Switchover.readIntact(services(), file, out()), etc);
+        var imported = Switchover.read(services(), file, Optional.empty());
+        imported.remarks().forEach(out()::println);
+        out().flush();
+        if (imported.breaks()) {
+            throw CommandFailure.failed(
+                    "nothing was written, because something would break: remove those lines from a copy of " + file
+                            + ", or edit the output of 'weir import' by hand");
+        }
+        Switchover switchover = new Switchover(services(), imported, etc);
         Optional<IpAddress> peer =
                 SetupQuestions.addresses("--peer", peers).stream().findFirst();
         List<IpAddress> addresses = SetupQuestions.addresses("--source-address", sources);
         SetupFiles files = switchover.files(peer, shared, addresses);
         files.requireValid(services());
         switchover.checkSources(addresses, peer).forEach(out()::println);
-        return write(files, switchover.steps(peer, shared));
+        write(files, switchover.steps(peer, shared));
     }
 
     private boolean hasOptionsOtherThan(String names) {
@@ -246,7 +257,7 @@ final class SetupCommand extends Subcommand {
                 .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|diff|dry-run|verbose)"));
     }
 
-    private int join() {
+    private void join() {
         String allowed = "join|token|token-file|" + (from == null ? "interface|source-address" : "from");
         if (join == null || !token.isGiven() || hasOptionsOtherThan(allowed)) {
             throw CommandFailure.usage(
@@ -262,17 +273,19 @@ final class SetupCommand extends Subcommand {
         if (switchover.isPresent()) {
             SetupFiles files = switchover.get().filesForJoining(peerFile, keys);
             files.requireValid(services());
-            return write(files, switchover.get().stepsAfterJoining());
+            write(files, switchover.get().stepsAfterJoining());
+            return;
         }
         List<String> routed = BgpOptions.joiningSources(peerFile, ownSources);
         Optional<Setup> setup = Setup.optionsIn(peerFile).flatMap(options -> setupFromOptions(options, routed));
-        String text = setup.isPresent() ? setup.get().configuration(peerFile) : Setup.withSources(peerFile, ownSources);
-        SetupFiles files = new SetupFiles(etc, text, setup, keys);
+        String text = Setup.withSources(peerFile, setup.map(Setup::ownSources).orElse(ownSources));
+        SetupFiles files = new SetupFiles(etc, text, Optional.of(keys));
+        setup.ifPresent(files::add);
         files.requireValid(services());
         String byHand = "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf,"
                 + " change priority, state and the unicast addresses.";
         List<String> manualSteps = List.of("", "Then, on this host:", "  systemctl restart weir", byHand);
-        return write(files, setup.map(own -> nextSteps(own, false)).orElse(manualSteps));
+        write(files, setup.map(own -> nextSteps(own, false)).orElse(manualSteps));
     }
 
     /**

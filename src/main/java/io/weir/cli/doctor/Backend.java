@@ -40,7 +40,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         return List.copyOf(backends.values());
     }
 
-    /** Returns the targets that are configured by IP address. A target that is configured twice is returned twice. */
+    /** Like {@link #of(Desired)}, but a target that is configured twice is returned twice. */
     static Stream<Backend> ofEachProxy(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(proxy -> proxy.targets().flatMap(target -> of(target, proxy, desired.settings())));

@@ -118,14 +118,12 @@ public final class BackendChecks {
         Map<List<Object>, Set<Long>> known = new HashMap<>();
         List<Finding> findings = new ArrayList<>();
         for (Backend backend : Backend.of(desired).stream().limit(MAX_BACKENDS).toList()) {
-            Optional<IpAddress> vip = backend.proxy()
-                    .listen()
-                    .address()
-                    .filter(address -> address.family() == IpAddress.Family.V4
-                            && backend.address().family() == IpAddress.Family.V4
-                            && backend.proxy().directReturn().isPresent());
+            Optional<IpAddress> vip =
+                    backend.proxy().listen().address().filter(address -> address.family() == IpAddress.Family.V4);
+            boolean isIpv4Dsr = backend.address().family() == IpAddress.Family.V4
+                    && backend.proxy().directReturn().isPresent();
             Optional<String> link = network.interfaceTo(backend.endpoint());
-            if (vip.isEmpty() || link.isEmpty()) {
+            if (!isIpv4Dsr || vip.isEmpty() || link.isEmpty()) {
                 continue;
             }
             Function<IpAddress, Set<Long>> owners =

@@ -18,7 +18,6 @@ import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.Reason;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -49,14 +48,11 @@ public final class DataPathChecks {
                 return List.of(problem("no data path is attached: start weir (systemctl start weir); "
                         + "if it exits again, see 'journalctl -u weir'"));
             }
-            Map<String, XdpMode> modes = new LinkedHashMap<>();
-            image.hooks().forEach((name, hook) -> modes.put(name, hook.mode()));
             List<Finding> findings = new ArrayList<>(unserved(image));
-            findings.addAll(interfaces(desired, modes));
-            findings.addAll(HostObstacles.of(desired, modes.keySet()));
-            findings.addAll(counts(
-                    Objects.requireNonNull(pinned.counters().tables().get("flows")),
-                    pinned.counters().packetsByReason()));
+            findings.addAll(interfaces(desired, image));
+            findings.addAll(HostObstacles.of(desired, image.hooks().keySet()));
+            Table flows = Objects.requireNonNull(pinned.counters().tables().get("flows"));
+            findings.addAll(counts(flows, pinned.counters().packetsByReason()));
             if (PinLock.holder(pinPath).isEmpty()) {
                 findings.add(warning("weir is not running, so backends are not checked: systemctl start weir"));
             }
@@ -89,17 +85,17 @@ public final class DataPathChecks {
                 .toList();
     }
 
-    private static List<Finding> interfaces(Desired desired, Map<String, XdpMode> modes) {
+    private static List<Finding> interfaces(Desired desired, Image image) {
         List<Finding> findings = new ArrayList<>();
         HostRequirements.listeningInterfaces(desired)
-                .filter(name -> !modes.containsKey(name))
+                .filter(name -> !image.hooks().containsKey(name))
                 .forEach(name -> findings.add(problem("the data path is not attached to " + name
                         + ": 'weir status' shows why, or 'weir reload' applies a changed configuration")));
         for (NetworkLink link : NetworkLink.all()) {
-            XdpMode mode = modes.get(link.name());
-            if (mode != null) {
+            var hook = image.hooks().get(link.name());
+            if (hook != null) {
                 Optional<String> driver = NetworkInterfaces.driver(link.name());
-                findings.add(nic(link, mode, driver, NetworkInterfaces.mergesSegments(link.name())));
+                findings.add(nic(link, hook.mode(), driver, NetworkInterfaces.mergesSegments(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
                 findings.add(warning("early fragments or silent clients are not handled while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));

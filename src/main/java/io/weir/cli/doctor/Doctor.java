@@ -5,6 +5,7 @@ import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.cli.CommandFailure;
+import io.weir.cli.CommandServices;
 import io.weir.cli.Configuration;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
@@ -12,11 +13,14 @@ import io.weir.dataplane.host.KernelRequirements;
 import io.weir.linux.Libc;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
+import io.weir.model.Settings;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
+import io.weir.node.host.HostObstacles;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
+import io.weir.node.vip.KeepalivedFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,10 +49,33 @@ public final class Doctor {
             findings.add(warning("this user may not inspect the data path, return routes and other users' processes, "
                     + "so these checks are skipped: run it with sudo"));
         }
-        attempt(
-                "the configuration",
-                () -> configuration(load).map(HostListeners::resolved).ifPresent(desired -> examine(file, desired)));
+        attempt("the configuration", () -> configuration(load).ifPresent(desired -> examine(file, desired)));
         return findings.stream().distinct().toList();
+    }
+
+    /** Checks the firewall, SELinux and scripts for the files of {@code weir setup}. Never throws. */
+    public static List<String> afterSetup(Path etc, CommandServices services) {
+        return HostObstacles.describe(() -> {
+            Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();
+            Settings settings = desired.settings();
+            Path keepalived = etc.resolve("keepalived/keepalived.conf");
+            FirewallChecks firewall = new FirewallChecks();
+            List<Finding> found = new ArrayList<>(HostObstacles.ofFirewall(desired));
+            found.addAll(HostRequirements.addressHook(settings));
+            if (settings.control().cluster().enabled()) {
+                found.addAll(firewall.peers(settings.control().cluster(), services.network()));
+            }
+            if (settings.bgp().enabled()) {
+                found.addAll(firewall.bfd(desired));
+            }
+            if (settings.control().vrrpNotifyFifo().isPresent() && Files.exists(keepalived)) {
+                KeepalivedFile file = new KeepalivedFile(keepalived);
+                found.addAll(firewall.adverts(file));
+                found.addAll(VipChecks.KEEPALIVED_HOST.missingScripts(file));
+                found.addAll(VipChecks.KEEPALIVED_HOST.selinux(file));
+            }
+            return found;
+        });
     }
 
     /** Runs a check. If it throws, adds a warning, so that the remaining checks still run. */
@@ -72,7 +99,7 @@ public final class Doctor {
             configuration.requireUsableFiles();
             findings.addAll(Finding.problems(configuration.refusals()));
             findings.addAll(Finding.warnings(configuration.warnings()));
-            return Optional.of(configuration.desired());
+            return Optional.of(HostListeners.resolved(configuration.desired()));
         } catch (CommandFailure invalid) {
             findings.addAll(Finding.problems(invalid.problems()));
             return Optional.empty();
@@ -87,7 +114,11 @@ public final class Doctor {
         attempt("the host's requirements", () -> host(desired));
         BackendChecks backends = new BackendChecks(desired, network);
         if (isPrivileged) {
-            attempt("the programs", () -> programs(HostRequirements.programs(desired)));
+            attempt("the programs", () -> {
+                TrialLoad trial = HostRequirements.programs(desired);
+                findings.addAll(Finding.problems(trial.stoppers()));
+                findings.addAll(Finding.problems(trial.losses()));
+            });
             check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
         }
@@ -126,11 +157,6 @@ public final class Doctor {
             attempt("peers", () -> peers(desired));
             check("the clock", () -> List.of(KernelChecks.clock(Libc.isClockSynchronised())));
         }
-    }
-
-    private void programs(TrialLoad trial) {
-        findings.addAll(Finding.problems(trial.stoppers()));
-        findings.addAll(Finding.problems(trial.losses()));
     }
 
     private void host(Desired desired) {

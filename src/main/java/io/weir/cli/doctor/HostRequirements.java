@@ -45,14 +45,12 @@ public final class HostRequirements {
 
     static List<Finding> examine(Desired desired, boolean checksKeys) {
         Settings settings = desired.settings();
+        List<String> replying = settings.replyInterfaces().orElse(List.of());
         List<String> missing = new ArrayList<>();
-        Stream.concat(
-                        listeningInterfaces(desired),
-                        settings.replyInterfaces().stream().flatMap(List::stream))
+        Stream.concat(listeningInterfaces(desired), replying.stream())
                 .distinct()
                 .filter(name -> NetworkInterfaces.index(name).isEmpty())
-                .map(name -> "there is no interface " + name)
-                .forEach(missing::add);
+                .forEach(name -> missing.add("there is no interface " + name));
         missing.addAll(unusableLocations(settings));
         missing.addAll(replaceable(settings));
         List<Finding> findings = new ArrayList<>(Finding.problems(missing));

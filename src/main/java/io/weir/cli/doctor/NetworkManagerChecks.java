@@ -4,6 +4,7 @@ package io.weir.cli.doctor;
 import io.weir.cli.ProcessOutput;
 import io.weir.linux.KernelFile;
 import io.weir.linux.net.NetworkInterfaces;
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.node.host.Finding;
 import java.io.IOException;
@@ -39,8 +40,7 @@ record NetworkManagerChecks(
                 .filter(uuid -> !isRestored(vip) && !lists(profileAddresses.apply(uuid), vip))
                 .map(uuid -> Finding.warning("NetworkManager manages " + interfaceName + " and removes " + vip
                         + " when it reapplies the profile: nmcli connection modify " + uuid
-                        + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + vip + "/"
-                        + vip.family().bits()));
+                        + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + Cidr.of(vip)));
     }
 
     /** Returns the UUID of the interface's active profile; empty if NetworkManager does not manage the interface. */

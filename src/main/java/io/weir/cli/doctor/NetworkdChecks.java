@@ -1,5 +1,6 @@
 package io.weir.cli.doctor;
 
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.node.host.Finding;
 import java.io.IOException;
@@ -32,11 +33,11 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
 
     /** Warns if a restart may remove the address. If keepalived adds the address, networkd must not add it too. */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
-        String addressLine = "Address=" + address + "/" + address.family().bits();
+        String remedy = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
                 .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
-                        + " when it restarts: write " + (isManagedByKeepalived ? "KeepConfiguration=yes" : addressLine)
+                        + " when it restarts: write " + remedy
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
@@ -75,11 +76,9 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
         // deprecated, and systemd-networkd does not treat a deprecated address as static.
         return kept.matches("(?i)yes|true|on|1")
                 || (kept.equals("static") && address.family() == IpAddress.Family.V4)
-                || values(settings, "Address").anyMatch(value -> isAddress(value, address));
-    }
-
-    private static boolean isAddress(String value, IpAddress address) {
-        return IpAddress.tryParse(value.replaceFirst("/.*", "")).equals(Optional.of(address));
+                || values(settings, "Address")
+                        .map(value -> IpAddress.tryParse(value.replaceFirst("/.*", "")))
+                        .anyMatch(Optional.of(address)::equals);
     }
 
     private static Stream<String> values(String text, String key) {

@@ -77,7 +77,7 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /** Lists the host settings that block traffic. Needs the node's saved configuration, which a clean stop removes. */
+    /** Lists the host settings that block traffic. Empty after a clean stop, which removes the saved configuration. */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
@@ -113,22 +113,20 @@ public final class PinnedStatus {
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
-        services.entrySet().stream()
-                .sorted(Comparator.comparing(entry -> entry.getKey().port()))
-                .forEach(entry -> {
-                    ServiceKey key = entry.getKey();
-                    PortRange ports = key.ports();
-                    List<Object> listener =
-                            List.of(key.address(), key.interfaceIndex(), key.protocol(), entry.getValue());
-                    ServiceKey first = last.get(listener);
-                    PortRange before = first == null ? null : ranges.get(first);
-                    if (key.portBits() > 0 && first != null && before != null && before.last() + 1 == ports.first()) {
-                        ranges.put(first, new PortRange(before.first(), ports.last()));
-                    } else {
-                        ranges.put(key, ports);
-                        last.put(listener, key);
-                    }
-                });
+        List<ServiceKey> keys = new ArrayList<>(services.keySet());
+        keys.sort(Comparator.comparing(ServiceKey::port));
+        for (ServiceKey key : keys) {
+            PortRange ports = key.ports();
+            List<Object> listener = List.of(key.address(), key.interfaceIndex(), key.protocol(), services.get(key));
+            ServiceKey first = last.get(listener);
+            PortRange before = first == null ? null : ranges.get(first);
+            if (key.portBits() > 0 && first != null && before != null && before.last() + 1 == ports.first()) {
+                ranges.put(first, new PortRange(before.first(), ports.last()));
+            } else {
+                ranges.put(key, ports);
+                last.put(listener, key);
+            }
+        }
         return ranges;
     }
 
@@ -145,7 +143,7 @@ public final class PinnedStatus {
         SortedMap<String, Double> shares = new TreeMap<>();
         for (Family family : Family.values()) {
             Optional.ofNullable(image.groups().get(new GroupKey(group, family)))
-                    .flatMap(slice -> Optional.ofNullable(image.slots().get(slice)))
+                    .map(image.slots()::get)
                     .ifPresent(slots -> addShares(image, slots, shares));
         }
         return shares;
@@ -167,15 +165,13 @@ public final class PinnedStatus {
                 .sorted(Map.Entry.comparingByValue())
                 .map(entry -> {
                     Counters.TargetCounts counts = counters.target(entry.getKey());
-                    return new TargetView(
-                            entry.getValue().toString(),
-                            counts.connections(),
-                            new VolumeView(
-                                    counts.open(),
-                                    counts.packetsToTarget(),
-                                    counts.bytesToTarget(),
-                                    counts.packetsToClient(),
-                                    counts.bytesToClient()));
+                    VolumeView volume = new VolumeView(
+                            counts.open(),
+                            counts.packetsToTarget(),
+                            counts.bytesToTarget(),
+                            counts.packetsToClient(),
+                            counts.bytesToClient());
+                    return new TargetView(entry.getValue().toString(), counts.connections(), volume);
                 })
                 .toList();
     }

@@ -26,13 +26,11 @@ record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine() {
         List<Cidr> announced = new Announcements(desired.settings().pinPath()).prefixes();
-        return examine(Bird.status(
-                desired.settings().bgp(),
-                List.of(),
-                SourcePrefixes.of(desired).stream()
-                        .filter(announced::contains)
-                        .map(prefix -> new BgpStatus.Source(prefix, Optional.empty()))
-                        .toList()));
+        List<BgpStatus.Source> sources = SourcePrefixes.of(desired).stream()
+                .filter(announced::contains)
+                .map(prefix -> new BgpStatus.Source(prefix, Optional.empty()))
+                .toList();
+        return examine(Bird.status(desired.settings().bgp(), List.of(), sources));
     }
 
     List<Finding> examine(BgpStatus status) {

@@ -126,7 +126,7 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /** Weir translates replies on the interface to the backend, and on each one where the proxy does not listen. */
+    /** Weir translates replies on the interface to the backend, and on all where the proxy does not listen. */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();
         return arrivedOn.contains(trial.via()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));

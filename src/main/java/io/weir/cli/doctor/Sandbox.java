@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Checks whether the unit's restrictions (systemd.exec(5)) definitely keep Weir from using a file or a port. */
+/**
+ * Checks whether the unit's restrictions (systemd.exec(5)) keep Weir from using a file or a port. Each check returns a
+ * message only if the problem is certain.
+ */
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
@@ -33,7 +36,6 @@ final class Sandbox {
         this.canSwitchUser = !user.isEmpty() && test(user, "-r", Path.of("/"));
     }
 
-    /** Returns why the systemd service cannot read the file. Returns empty if no problem is found. */
     Optional<String> unreadable(Path named) {
         Path file = resolve(named);
         if (isProvided(file)) {
@@ -42,16 +44,14 @@ final class Sandbox {
         if (Files.notExists(file)) {
             return Optional.of("the service cannot find " + file + ": create it, or correct its path");
         }
+        String denied = "the service's user " + user + " may not read " + file + ": chgrp " + user + " " + file
+                + " && chmod g+r " + file + ", and give that user access to the parent directories";
         return hiddenBy(file)
                 .map(setting ->
                         "the service does not see " + file + " (" + setting + " in its unit): move it to /etc/weir")
-                .or(() -> Optional.of("the service's user " + user + " may not read " + file + ": chgrp " + user + " "
-                                + file + " && chmod g+r " + file
-                                + ", and give that user access to the parent directories")
-                        .filter(_ -> isDenied("-r", file)));
+                .or(() -> isDenied("-r", file) ? Optional.of(denied) : Optional.empty());
     }
 
-    /** Returns why the systemd service cannot create or write the file. Returns empty if no problem is found. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
         if (isProvided(file) || isInOwnDirectory(realPath(file))) {
@@ -71,7 +71,6 @@ final class Sandbox {
                 .filter(_ -> Files.exists(path) && isDenied("-w", path));
     }
 
-    /** Returns why the systemd service cannot listen on the port. Returns empty if no problem is found. */
     Optional<String> unavailable(ListeningAddress address) {
         if (user.isEmpty() || !address.isOfThisHost()) {
             return Optional.empty();
@@ -139,9 +138,7 @@ final class Sandbox {
 
     private boolean isIn(Path file, String parent, String property) {
         return words(property)
-                .map(Path.of(parent)::resolve)
-                .map(Sandbox::realPath)
-                .anyMatch(file::startsWith);
+                .anyMatch(name -> file.startsWith(realPath(Path.of(parent).resolve(name))));
     }
 
     private Stream<Path> paths(String property) {
@@ -173,8 +170,8 @@ final class Sandbox {
     /** Runs test(1) as the service's user, so that the result reflects ACLs, groups and parent directories. */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser
-                && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))
-                        .flatMap(groups -> groups)
+                && !test(user, access, file)
+                && Stream.concat(words("Group"), words("SupplementaryGroups"))
                         .noneMatch(group -> test(group, access, file));
     }
 

@@ -52,9 +52,8 @@ public final class ServiceChecks {
     /** Returns one line for each restriction that keeps the service from starting with this configuration file. */
     public List<String> startupErrors(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
-        return Stream.concat(
-                        sandbox.unreadable(file.toAbsolutePath().normalize()).stream(),
-                        startupErrors(sandbox, settings))
+        Optional<String> unreadable = sandbox.unreadable(file.toAbsolutePath().normalize());
+        return Stream.concat(unreadable.stream(), startupErrors(sandbox, settings))
                 .toList();
     }
 
@@ -69,7 +68,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists all files and ports that the service cannot use, even if it would start. Empty if it is not installed. */
+    /** Lists the files and ports that the service cannot use, fatal or not. Empty if the service is not installed. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();

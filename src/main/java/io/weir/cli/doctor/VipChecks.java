@@ -45,7 +45,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
-    private static final KeepalivedHostChecks KEEPALIVED_HOST = new KeepalivedHostChecks(Path.of("/"));
+    static final KeepalivedHostChecks KEEPALIVED_HOST = new KeepalivedHostChecks(Path.of("/"));
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
@@ -71,8 +71,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 findings.add(problem(UnansweredAddresses.text(vip)));
             } else if (!mayComeFromVrrp) {
                 findings.add(warning(vip + " of " + proxy.name()
-                        + " is not an address of this host: unless it is routed here, ip address add " + vip + "/"
-                        + vip.family().bits() + " dev "
+                        + " is not an address of this host: unless it is routed here, ip address add " + Cidr.of(vip)
+                        + " dev "
                         + proxy.listen().interfaces().stream().findFirst().orElse("IFACE")));
             }
         });
@@ -82,15 +82,12 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     /** Checks that the VIPs are announced to routers by BGP. */
     public List<Finding> announcements() {
         List<Cidr> sources = SourcePrefixes.of(desired);
-        List<IpAddress> announced = new Announcements(desired.settings().pinPath())
-                .prefixes().stream()
-                        .filter(prefix -> prefix.equals(Cidr.of(prefix.address())) && !sources.contains(prefix))
-                        .map(Cidr::address)
-                        .toList();
-        List<BgpStatus.Vip> wanted = announced.stream()
-                .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
+        List<Cidr> prefixes = new Announcements(desired.settings().pinPath()).prefixes();
+        List<BgpStatus.Vip> announced = prefixes.stream()
+                .filter(prefix -> prefix.equals(Cidr.of(prefix.address())) && !sources.contains(prefix))
+                .map(prefix -> new BgpStatus.Vip(prefix.address(), Optional.empty()))
                 .toList();
-        BgpStatus status = Bird.status(desired.settings().bgp(), wanted, List.of());
+        BgpStatus status = Bird.status(desired.settings().bgp(), announced, List.of());
         boolean isExported = !announced.isEmpty() && status.vips().stream().allMatch(status::isExported);
         List<Finding> findings =
                 new ArrayList<>(Finding.of(isExported ? Level.WARNING : Level.PROBLEM, status.outages()));
@@ -99,26 +96,20 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 .toList();
         established.forEach(session -> findings.add(
                 good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
-        findings.addAll(bfd(established));
+        try {
+            if (!established.isEmpty()) {
+                Map<String, String> states =
+                        Bird.bfdStates(desired.settings().bgp().controlSocket());
+                established.forEach(session -> findings.add(bfd(session.neighbor(), states)));
+            }
+        } catch (IOException failed) {
+            findings.add(warning("the state of BFD is not known: " + failed.getMessage()));
+        }
         vips().forEach((vip, proxy) -> findings.add(
-                announced.contains(vip)
+                announced.contains(new BgpStatus.Vip(vip, Optional.empty()))
                         ? good("BIRD is asked to announce " + vip + " of " + proxy.name())
                         : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' shows why")));
         return findings;
-    }
-
-    private List<Finding> bfd(List<BgpStatus.Session> established) {
-        if (established.isEmpty()) {
-            return List.of();
-        }
-        try {
-            Map<String, String> states = Bird.bfdStates(desired.settings().bgp().controlSocket());
-            return established.stream()
-                    .map(session -> bfd(session.neighbor(), states))
-                    .toList();
-        } catch (IOException failed) {
-            return List.of(warning("the state of BFD is not known: " + failed.getMessage()));
-        }
     }
 
     private static Finding bfd(String neighbor, Map<String, String> states) {
@@ -207,7 +198,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         findings.addAll(KEEPALIVED_HOST.missingScripts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
         readiness(file).ifPresent(findings::add);
-        announcements(file).ifPresent(findings::add);
+        gratuitousArp(file).ifPresent(findings::add);
         return findings;
     }
 
@@ -220,8 +211,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     private boolean isOnLink(IpAddress vip) {
-        return addresses.stream()
-                .anyMatch(held -> held.hasNeighbours() && held.network().contains(vip));
+        return addresses.stream().anyMatch(held -> held.isNeighbour(vip));
     }
 
     /** Finds inconsistencies between the configuration, keepalived's file, the VRRP roles and the host's addresses. */
@@ -236,7 +226,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 .ifPresent(fifo ->
                         findings.add(warning("keepalived does not report its VRRP state to weir: add 'vrrp_notify_fifo "
                                 + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
-        announcements(file).ifPresent(findings::add);
+        gratuitousArp(file).ifPresent(findings::add);
         file.instances().forEach((address, instance) -> {
             VipRole role = roles.get(instance);
             if (role == null) {
@@ -254,7 +244,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings.stream().distinct().toList();
     }
 
-    private static Optional<Finding> announcements(KeepalivedFile file) {
+    private static Optional<Finding> gratuitousArp(KeepalivedFile file) {
         return Optional.of(String.join(", ", file.withoutRefresh()))
                 .filter(instances -> !instances.isEmpty())
                 .map(instances -> warning("keepalived does not repeat the gratuitous ARP of " + instances
@@ -283,7 +273,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return held(address)
                 .map(held ->
                         problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
-                                + address + "/" + held.network().prefixLength() + " dev " + held.interfaceName()
+                                + held.text()
                                 + ", and remove it from the network configuration"));
     }
 

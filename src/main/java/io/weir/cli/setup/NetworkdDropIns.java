@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Starts with an empty version of each interface drop-in of an earlier setup, which drops its old addresses. */
+    /** Plans to empty the interface drop-ins of an earlier setup, so that networkd forgets their addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -47,20 +48,15 @@ final class NetworkdDropIns {
 
     /** Tells networkd to keep keepalived's addresses, but not to add them: only the VRRP master may have them. */
     void keepAddressesOf(String keepalivedConf) {
-        keepalivedConf
-                .lines()
-                .flatMap(NetworkdDropIns::interfacesIn)
-                .distinct()
-                // With KeepConfiguration=static, systemd 252 removes IPv6 VIPs, which keepalived marks as deprecated.
-                .forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
-    }
-
-    /** Returns the interfaces that a line of keepalived.conf names with {@code interface} or {@code dev}. */
-    private static Stream<String> interfacesIn(String line) {
-        List<String> words = KeepalivedReader.words(line, true);
-        return IntStream.range(1, words.size())
-                .filter(i -> INTERFACE_KEYWORDS.contains(words.get(i - 1)))
-                .mapToObj(words::get);
+        Set<String> interfaces = new LinkedHashSet<>();
+        for (String line : keepalivedConf.lines().toList()) {
+            List<String> words = KeepalivedReader.words(line, true);
+            IntStream.range(1, words.size())
+                    .filter(i -> INTERFACE_KEYWORDS.contains(words.get(i - 1)))
+                    .forEach(i -> interfaces.add(words.get(i)));
+        }
+        // With KeepConfiguration=static, systemd 252 removes IPv6 VIPs, which keepalived marks as deprecated.
+        interfaces.forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
     /** Tells networkd to add addresses of the form {@code ADDRESS/BITS dev INTERFACE}. Not for use with keepalived. */

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.security.SecureRandom;
@@ -35,9 +34,9 @@ public final class SetupFiles {
     private final Path etc;
     private final Path keyring;
     private final Optional<String> keys;
-    private final boolean needsKey;
-    private final boolean isKeyringDenied;
     private final List<String> warnings = new ArrayList<>();
+    private boolean needsKey;
+    private boolean isKeyringDenied;
     private List<IpAddress> fixedAddresses = List.of();
     private Optional<String> replacedProgram = Optional.empty();
 
@@ -48,63 +47,67 @@ public final class SetupFiles {
             return Optional.of(path).filter(Files::exists).map(SetupHost::copyPath);
         }
 
+        String summary() {
+            return futureCopy()
+                    .map(copy -> "replace " + path + ", and keep the current file as " + copy.getFileName())
+                    .orElse("create " + path);
+        }
+
         boolean isChanged() {
             try {
-                return !Files.exists(path) || !Files.readString(path).equals(text);
-            } catch (IOException unreadable) {
+                return !Files.readString(path).equals(text);
+            } catch (IOException missingOrUnreadable) {
                 return true;
             }
         }
     }
 
     public SetupFiles(Path etc, Setup setup) {
-        this(etc, setup, SetupHost.SERVICE_GROUP);
+        this(etc, setup.configuration(), Optional.empty());
+        add(setup);
+        setup.request().peer().ifPresent(_ -> addKeyring(SetupHost.SERVICE_GROUP));
     }
 
-    public SetupFiles(Path etc, Setup setup, String serviceGroup) {
-        this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
-    }
-
-    /** Prepares the files for joining a cluster. Without a setup, there are no keepalived and BIRD files. */
-    public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
-        this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
-    }
-
-    private SetupFiles(
-            Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
-        boolean hasPeer = setup.flatMap(own -> own.request().peer()).isPresent();
-        this(etc, configuration, setup.flatMap(Setup::keepalived), hasPeer, keys, serviceGroup);
-        setup.flatMap(Setup::bird).ifPresent(text -> {
-            drafts.add(new Draft(SetupHost.birdFile(etc), text));
-            dropIns.keepRoutes();
-        });
-        setup.ifPresent(own -> {
-            Path file = AddressFile.in(etc);
-            List<String> addresses = own.addressesToAdd(AddressFile.read(file));
-            if (!addresses.isEmpty() || Files.exists(file)) {
-                drafts.add(new Draft(file, AddressFile.text(addresses)));
-            }
-            dropIns.add(addresses);
-        });
-    }
-
-    SetupFiles(
-            Path etc,
-            String configuration,
-            Optional<String> keepalived,
-            boolean hasPeer,
-            Optional<String> keys,
-            String serviceGroup) {
-        drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
-        keepalived.ifPresent(text -> drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text)));
+    /** @param keys the keyring of the cluster that this host joins */
+    public SetupFiles(Path etc, String configuration, Optional<String> keys) {
         this.dropIns = new NetworkdDropIns(etc);
-        keepalived.ifPresent(dropIns::keepAddressesOf);
         this.etc = etc;
         this.keyring = etc.resolve("weir/keyring");
         this.keys = keys;
-        boolean usesLocalKeyring = keys.isEmpty() && hasPeer;
-        this.needsKey = keys.isPresent() || (usesLocalKeyring && !Files.exists(keyring));
-        this.isKeyringDenied = usesLocalKeyring && isKeyringDenied(keyring, serviceGroup);
+        this.needsKey = keys.isPresent();
+        drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
+    }
+
+    /** Adds the files for keepalived, BIRD and the host's addresses. */
+    public void add(Setup setup) {
+        setup.keepalived().ifPresent(this::addKeepalived);
+        setup.bird().ifPresent(text -> {
+            drafts.add(new Draft(SetupHost.birdFile(etc), text));
+            dropIns.keepRoutes();
+        });
+        Path file = AddressFile.in(etc);
+        List<String> addresses = setup.addressesToAdd(AddressFile.read(file));
+        if (!addresses.isEmpty() || Files.exists(file)) {
+            drafts.add(new Draft(file, AddressFile.text(addresses)));
+        }
+        dropIns.add(addresses);
+    }
+
+    void addKeepalived(String text) {
+        drafts.add(new Draft(etc.resolve("keepalived/keepalived.conf"), text));
+        dropIns.keepAddressesOf(text);
+    }
+
+    /** Plans to create a keyring, or to let the service read the existing one, which root may have copied here. */
+    public void addKeyring(String serviceGroup) {
+        needsKey = !Files.exists(keyring);
+        try {
+            PosixFileAttributes attributes = Files.readAttributes(keyring, PosixFileAttributes.class);
+            isKeyringDenied = !attributes.group().equals(SetupHost.group(serviceGroup))
+                    || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
+        } catch (IOException absent) {
+            isKeyringDenied = false; // the file or the service's group does not exist
+        }
     }
 
     /**
@@ -123,50 +126,33 @@ public final class SetupFiles {
         return "  scp -p " + etc.resolve("weir/keyring") + " root@" + peer.beforePort() + ":/etc/weir/";
     }
 
-    /** Whether the keyring is unreadable for the service's group, for example after root copied the file here. */
-    private static boolean isKeyringDenied(Path file, String serviceGroup) {
-        try {
-            GroupPrincipal group = SetupHost.group(serviceGroup);
-            PosixFileAttributes attributes = Files.readAttributes(file, PosixFileAttributes.class);
-            return !attributes.group().equals(group)
-                    || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
-        } catch (IOException absent) {
-            return false; // the file or the service's group does not exist
-        }
-    }
-
     /** Validates the new configuration as {@code weir check} does, and throws {@link CommandFailure} on errors. */
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
-        Path trial = null;
         try {
-            trial = Files.createTempFile("weir", ".edn");
-            Files.writeString(trial, configuration.text());
-            List<String> errors = new ArrayList<>(problems(services, trial));
+            Path trial = Files.createTempFile("weir", ".edn");
+            String name = configuration.path().toString();
+            List<String> errors = new ArrayList<>(problems(services, trial, configuration.text()));
             if (!errors.isEmpty()) {
-                String name = trial.toString();
-                errors.replaceAll(
-                        line -> line.replace(name, configuration.path().toString()));
+                errors.replaceAll(line -> line.replace(trial.toString(), name));
                 errors.addFirst("nothing was written, because the configuration is invalid:");
                 throw new CommandFailure(ExitCode.USAGE, errors);
             }
         } catch (IOException e) {
             throw CommandFailure.failed("cannot write a temporary file: " + e.getMessage(), e);
-        } finally {
-            if (trial != null) {
-                trial.toFile().delete();
-            }
         }
     }
 
-    private List<String> problems(CommandServices services, Path file) {
+    private List<String> problems(CommandServices services, Path temporary, String text) throws IOException {
         try {
-            Configuration read = services.load(file);
+            Configuration read = services.load(Files.writeString(temporary, text));
             findWarnings(services, read.desired());
             return Stream.concat(read.refusals().stream(), sourcesOfBackends(read.desired()))
                     .toList();
         } catch (CommandFailure refused) {
             return refused.problems();
+        } finally {
+            temporary.toFile().delete();
         }
     }
 
@@ -233,22 +219,16 @@ public final class SetupFiles {
 
     /** Returns one line for each file that changes. */
     public List<String> summary() {
-        List<String> lines = new ArrayList<>();
-        changed()
-                .forEach(draft -> lines.add(draft.futureCopy()
-                        .map(copy -> "replace " + draft.path() + ", and keep the current file as " + copy.getFileName())
-                        .orElse("create " + draft.path())));
-        return withKeyring("write ", lines);
+        return withKeyring("write ", changed().map(Draft::summary));
     }
 
     /** Returns the changes to the files, in the format of {@code diff -u}. */
     public List<String> difference() {
-        List<String> lines = new ArrayList<>();
-        changed().forEach(draft -> lines.addAll(difference(draft)));
-        return withKeyring("+++ ", lines);
+        return withKeyring("+++ ", changed().flatMap(draft -> difference(draft).stream()));
     }
 
-    private List<String> withKeyring(String prefix, List<String> lines) {
+    private List<String> withKeyring(String prefix, Stream<String> otherFiles) {
+        List<String> lines = new ArrayList<>(otherFiles.toList());
         if (needsKey) {
             String content = keys.isPresent() ? "the keys of the cluster" : "a new key, which all load balancers need";
             lines.add(prefix + keyring + ": " + content);
@@ -286,11 +266,11 @@ public final class SetupFiles {
     /** Writes the files, and returns a one-line message for each. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
-        SetupRecord record = SetupRecord.read(etc);
+        SetupRecord record = new SetupRecord(etc, services);
         changed().forEach(draft -> {
             Optional<Path> copy = draft.futureCopy();
             services.writeShared(draft.path(), draft.text());
-            record.add(draft.path(), copy, replacedProgram, services);
+            record.add(draft.path(), copy, replacedProgram);
             written.add("wrote " + draft.path());
         });
         if (needsKey) {
@@ -301,7 +281,7 @@ public final class SetupFiles {
             Optional<Path> copy = draft.futureCopy();
             services.writeSecret(keyring, draft.text());
             if (isChanged) {
-                record.add(keyring, copy, replacedProgram, services);
+                record.add(keyring, copy, replacedProgram);
             }
             written.add("wrote " + keyring);
         }

@@ -32,7 +32,6 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
 /** This host's network and files, for {@code weir setup}. */
@@ -183,11 +182,11 @@ public final class SetupHost implements Network {
     }
 
     private static Path firstCopy(Path file, Predicate<Path> isReusable) {
-        return IntStream.iterate(1, number -> number + 1)
-                .mapToObj(number -> file.resolveSibling(nameOf(file) + ".old" + (number == 1 ? "" : "." + number)))
-                .filter(copy -> !Files.exists(copy, LinkOption.NOFOLLOW_LINKS) || isReusable.test(copy))
-                .findFirst()
-                .orElseThrow();
+        Path copy = file.resolveSibling(nameOf(file) + ".old");
+        for (int number = 2; Files.exists(copy, LinkOption.NOFOLLOW_LINKS) && !isReusable.test(copy); number++) {
+            copy = file.resolveSibling(nameOf(file) + ".old." + number);
+        }
+        return copy;
     }
 
     private static boolean isIdentical(Path file, Path copy) {
@@ -236,17 +235,14 @@ public final class SetupHost implements Network {
         void run() throws IOException;
     }
 
-    /** Detects a full disk by its free space, because Java has no exception type for ENOSPC. */
-    private static boolean isDiskFull(Path file) {
-        return OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
-    }
-
     private static void writeOrFail(Path file, WriteAction action) {
         try {
             action.run();
         } catch (IOException e) {
             String error = "cannot write " + file + ": " + Objects.requireNonNullElse(e.getMessage(), e.toString());
-            String advice = isDiskFull(file) ? "free some disk space" : "run it as root";
+            // Java has no exception type for ENOSPC.
+            boolean isDiskFull = OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
+            String advice = isDiskFull ? "free some disk space" : "run it as root";
             throw CommandFailure.failed(error + "; " + advice + ", or choose another directory with --etc", e);
         }
     }

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class SetupQuestions {
 
-    private static final String NONE = "none";
+    private static final List<Part> SINGLE_VALUED = List.of(Part.PROTOCOL, Part.PEER, Part.INTERFACE);
 
     private final CommandServices services;
     private final PrintWriter out;
@@ -41,52 +41,43 @@ public final class SetupQuestions {
      * A prompt of {@code weir setup} and its equivalent command-line option.
      *
      * @param defaults the values to use if the user gives no option and no answer
-     * @param parser validates one value, and throws if it is invalid
      */
-    private record Question(
-            String option, String text, List<String> defaults, boolean takesSeveral, Consumer<String> parser) {
+    private record Question(String option, String text, List<String> defaults) {
+
+        Question(String option, String text, String... defaults) {
+            this(option, text, List.of(defaults));
+        }
 
         static Question of(Part part) {
             return switch (part) {
-                case VIPS ->
-                    several(
-                            "--vip",
-                            "Address that clients use (VIP; separate several with spaces)",
-                            SetupQuestions::address);
-                case PORTS ->
-                    several("--port", "Ports that clients use, as in 443 10000-10100", PortRange::parse, "80");
-                case PROTOCOL -> one("--udp", "Protocol, tcp or udp", SetupQuestions::protocol, "tcp");
-                case TARGETS ->
-                    several("--target", "Backends, as in 10.0.0.1:8080 10.0.0.2:8080", SetupQuestions::target);
-                case PEER ->
-                    one("--peer", "The other load balancer's own address, or none", SetupQuestions::peer, NONE);
+                case VIPS -> new Question("--vip", "Address that clients use (VIP; separate several with spaces)");
+                case PORTS -> new Question("--port", "Ports that clients use, as in 443 10000-10100", "80");
+                case PROTOCOL -> new Question("--udp", "Protocol, tcp or udp", "tcp");
+                case TARGETS -> new Question("--target", "Backends, as in 10.0.0.1:8080 10.0.0.2:8080");
+                case PEER -> new Question("--peer", "The other load balancer's own address, or none", "none");
                 case GATEWAYS ->
-                    several(
-                            "--gateway",
-                            "Default gateway of the backends, which will move with the VIP",
-                            SetupQuestions::address);
-                case INTERFACE -> one("--interface", "Interface towards the clients", _ -> {});
+                    new Question("--gateway", "Default gateway of the backends, which will move with the VIP");
+                case INTERFACE -> new Question("--interface", "Interface towards the clients");
             };
         }
+    }
 
-        static Question one(String option, String text, Consumer<String> parser, String... defaults) {
-            return new Question(option, text, List.of(defaults), false, parser);
+    private static Optional<String> error(Part part, List<String> words) {
+        if (words.size() > 1 && SINGLE_VALUED.contains(part)) {
+            return Optional.of("give only one value");
         }
-
-        static Question several(String option, String text, Consumer<String> parser, String... defaults) {
-            return new Question(option, text, List.of(defaults), true, parser);
-        }
-
-        Optional<String> error(List<String> words) {
-            if (words.size() > 1 && !takesSeveral) {
-                return Optional.of("give only one value");
+        try {
+            switch (part) {
+                case VIPS, GATEWAYS -> words.forEach(SetupQuestions::address);
+                case PORTS -> words.forEach(PortRange::parse);
+                case PROTOCOL -> words.forEach(SetupQuestions::protocol);
+                case TARGETS -> words.forEach(SetupQuestions::target);
+                case PEER -> words.forEach(SetupQuestions::peer);
+                case INTERFACE -> {}
             }
-            try {
-                words.forEach(parser);
-                return Optional.empty();
-            } catch (IllegalArgumentException invalid) {
-                return Optional.of(String.valueOf(invalid.getMessage()));
-            }
+            return Optional.empty();
+        } catch (IllegalArgumentException invalid) {
+            return Optional.of(String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -113,13 +104,7 @@ public final class SetupQuestions {
      * @throws CommandFailure if an option is invalid, or if the input ends
      */
     public Setup setup(Consumer<Setup> check) {
-        Stream.of(Part.values()).forEach(this::requireReadableOption);
-        sources(); // called only to report an invalid source address before the first prompt
-        if (isUnset(Part.VIPS) || isUnset(Part.TARGETS)) {
-            Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
-                    .filter(this::isUnset)
-                    .forEach(this::ask);
-        }
+        askForMissingOptions();
         Refusal last = null;
         int repeats = 0;
         while (true) {
@@ -130,9 +115,18 @@ public final class SetupQuestions {
                     && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
             }
-            Refusal refusal = refusal(check).orElse(null);
-            if (refusal == null) {
-                return Setup.of(request(), services.network());
+            Refusal refusal;
+            try {
+                Setup setup = Setup.of(request(), services.network());
+                check.accept(setup);
+                return setup;
+            } catch (SetupException refused) {
+                refusal = new Refusal(List.of(String.valueOf(refused.getMessage())), refused.parts());
+            } catch (CommandFailure refused) {
+                if (refused.exitCode() != ExitCode.USAGE) {
+                    throw refused;
+                }
+                refusal = new Refusal(refused.problems(), List.of(Part.VIPS, Part.PORTS, Part.TARGETS, Part.PEER));
             }
             List<Part> suspects =
                     refusal.parts().stream().filter(this::mayCorrect).toList();
@@ -151,37 +145,26 @@ public final class SetupQuestions {
     /** The error message for an invalid setup. {@code parts} lists the user's answers that may have caused it. */
     private record Refusal(List<String> lines, List<Part> parts) {}
 
-    private Optional<Refusal> refusal(Consumer<Setup> check) {
-        if (peer().isEmpty() && !isUnset(Part.GATEWAYS)) {
-            String error = "--gateway is only for a pair: add the other load balancer with --peer, or remove --gateway";
-            return Optional.of(new Refusal(List.of(error), List.of(Part.PEER)));
+    /** Reports invalid options before the first prompt. */
+    private void askForMissingOptions() {
+        for (Part part : Part.values()) {
+            error(part, words(part)).ifPresent(error -> {
+                throw CommandFailure.usage(Question.of(part).option() + ": " + error);
+            });
         }
-        try {
-            check.accept(Setup.of(request(), services.network()));
-            return Optional.empty();
-        } catch (SetupException refused) {
-            return Optional.of(new Refusal(List.of(String.valueOf(refused.getMessage())), refused.parts()));
-        } catch (CommandFailure refused) {
-            if (refused.exitCode() != ExitCode.USAGE) {
-                throw refused;
-            }
-            return Optional.of(
-                    new Refusal(refused.problems(), List.of(Part.VIPS, Part.PORTS, Part.TARGETS, Part.PEER)));
+        addresses("--source-address", fixed.sources()); // throws if an address is invalid
+        if (isUnset(Part.VIPS) || isUnset(Part.TARGETS)) {
+            Stream.of(Part.VIPS, Part.PORTS, Part.PROTOCOL, Part.TARGETS, Part.PEER)
+                    .filter(this::isUnset)
+                    .forEach(this::ask);
         }
-    }
-
-    private void requireReadableOption(Part part) {
-        Question question = Question.of(part);
-        question.error(words(part)).ifPresent(error -> {
-            throw CommandFailure.usage(question.option() + ": " + error);
-        });
     }
 
     private boolean isUnset(Part part) {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /** Whether to ask again after an error: for an answer, or for the detected interface if the user gave answers. */
+    /** An answer can be corrected after an error. In an interactive setup, so can the detected interface. */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
@@ -206,7 +189,7 @@ public final class SetupQuestions {
                             .toList();
             Optional<String> error = words.isEmpty() && part != Part.INTERFACE
                     ? Optional.of("a value is required; Ctrl-D quits without changes")
-                    : question.error(words);
+                    : error(part, words);
             if (error.isEmpty()) {
                 answers.put(part, words);
                 return;
@@ -224,6 +207,10 @@ public final class SetupQuestions {
     }
 
     private SetupRequest request() {
+        if (peer().isEmpty() && !isUnset(Part.GATEWAYS)) {
+            String error = "--gateway is only for a pair: add the other load balancer with --peer, or remove --gateway";
+            throw new SetupException(error, Part.PEER);
+        }
         return new SetupRequest(
                 fixed.name(),
                 parsed(Part.VIPS, IpAddress::parse),
@@ -235,13 +222,9 @@ public final class SetupQuestions {
                 peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
                 fixed.unicast(),
                 fixed.mode(),
-                sources(),
+                addresses("--source-address", fixed.sources()),
                 fixed.peering(),
                 fixed.cloud());
-    }
-
-    private List<IpAddress> sources() {
-        return addresses("--source-address", fixed.sources());
     }
 
     public static List<IpAddress> addresses(String option, List<String> words) {

@@ -4,7 +4,6 @@ package io.weir.cli.setup;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,43 +36,33 @@ final class SetupRecord {
     private static final Pattern PROGRAM = Pattern.compile("program (haproxy|nginx|keepalived)");
 
     private final Path etc;
+    private final CommandServices services;
     private final Map<Path, Optional<Path>> copies = new LinkedHashMap<>();
     private Optional<String> program = Optional.empty();
 
-    private SetupRecord(Path etc) {
+    /** Reads the record. Throws {@link CommandFailure} if the file exists and cannot be read. */
+    SetupRecord(Path etc, CommandServices services) {
         this.etc = etc;
-    }
-
-    /** @throws CommandFailure if a record exists and cannot be read */
-    static SetupRecord read(Path etc) {
-        SetupRecord record = new SetupRecord(etc);
-        List<String> lines = SetupHost.readLines(record.file()).orElse(List.of(HEADER));
-        if (lines.isEmpty() || !lines.getFirst().equals(HEADER)) {
-            throw record.damaged(1);
+        this.services = services;
+        List<String> lines = SetupHost.readLines(file()).orElse(List.of(HEADER));
+        if (lines.indexOf(HEADER) != 0) {
+            throw damaged(1);
         }
         for (int i = 1; i < lines.size(); i++) {
-            if (!record.parse(lines.get(i))) {
-                throw record.damaged(i + 1);
+            Matcher replaced = REPLACED.matcher(lines.get(i));
+            Matcher created = CREATED.matcher(lines.get(i));
+            Matcher named = PROGRAM.matcher(lines.get(i));
+            if (replaced.matches()) {
+                Path file = etc.resolve(replaced.group(1));
+                copies.put(file, Optional.of(file.resolveSibling(replaced.group(2))));
+            } else if (created.matches()) {
+                copies.put(etc.resolve(created.group(1)), Optional.empty());
+            } else if (named.matches()) {
+                program = Optional.of(named.group(1));
+            } else {
+                throw damaged(i + 1);
             }
         }
-        return record;
-    }
-
-    private boolean parse(String line) {
-        Matcher replaced = REPLACED.matcher(line);
-        Matcher created = CREATED.matcher(line);
-        Matcher named = PROGRAM.matcher(line);
-        if (replaced.matches()) {
-            Path file = etc.resolve(replaced.group(1));
-            copies.put(file, Optional.of(file.resolveSibling(replaced.group(2))));
-        } else if (created.matches()) {
-            copies.put(etc.resolve(created.group(1)), Optional.empty());
-        } else if (named.matches()) {
-            program = Optional.of(named.group(1));
-        } else {
-            return false;
-        }
-        return true;
     }
 
     private CommandFailure damaged(int line) {
@@ -86,9 +75,9 @@ final class SetupRecord {
         return etc.resolve("weir/setup-record");
     }
 
-    /** Maps each changed file to the path of its backup. The value is empty if setup created the file. */
+    /** Returns a snapshot of the changed files, each with its backup. A file that setup created has no backup. */
     Map<Path, Optional<Path>> copies() {
-        return Collections.unmodifiableMap(copies);
+        return new LinkedHashMap<>(copies);
     }
 
     /** Returns the name of the load balancer program, such as haproxy, that {@code weir setup} has replaced. */
@@ -96,18 +85,18 @@ final class SetupRecord {
         return program;
     }
 
-    void add(Path file, Optional<Path> copy, Optional<String> replacedProgram, CommandServices services) {
+    void add(Path file, Optional<Path> copy, Optional<String> replacedProgram) {
         copies.putIfAbsent(file, copy);
         program = program.or(() -> replacedProgram);
-        save(services);
+        save();
     }
 
-    void remove(Path file, CommandServices services) {
+    void remove(Path file) {
         copies.remove(file);
-        save(services);
+        save();
     }
 
-    private void save(CommandServices services) {
+    private void save() {
         StringBuilder text = new StringBuilder(HEADER + "\n");
         copies.forEach((file, copy) -> text.append(copy.isPresent() ? "replaced " : "created ")
                 .append(etc.relativize(file))

@@ -16,9 +16,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -33,14 +31,14 @@ public final class SetupUndo {
     private final CommandServices services;
     private final SetupRecord record;
     private final List<Path> staleState;
-    private final List<List<String>> before = new ArrayList<>();
-    private final List<List<String>> after = new ArrayList<>();
+    private final List<String> before = new ArrayList<>();
+    private final List<String> after = new ArrayList<>();
 
     /** @throws CommandFailure if there is nothing to undo, or a backup file is missing */
     public SetupUndo(Path etc, CommandServices services) {
         this.etc = etc;
         this.services = services;
-        this.record = SetupRecord.read(etc);
+        this.record = new SetupRecord(etc, services);
         if (!Files.exists(record.file())) {
             throw CommandFailure.failed("nothing to undo, because " + record.file() + " does not exist."
                     + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
@@ -97,29 +95,29 @@ public final class SetupUndo {
         List<String> daemons = Stream.of("keepalived", "bird")
                 .filter(daemon -> record.copies().containsKey(fileOf(daemon)))
                 .toList();
-        daemons.forEach(daemon -> before.add(List.of("systemctl", "stop", daemon)));
+        daemons.forEach(daemon -> before.add("systemctl stop " + daemon));
         if (record.program().isPresent()
                 || original(etc.resolve("weir/weir.edn")).isEmpty()) {
-            before.add(List.of("systemctl", "disable", "--now", "weir"));
-            before.add(List.of("weir", "detach", "--force"));
+            before.add("systemctl disable --now weir");
+            before.add("weir detach --force");
         } else {
-            before.add(List.of("systemctl", "stop", "weir")); // the data path keeps forwarding
-            after.add(List.of("systemctl", "restart", "weir"));
+            before.add("systemctl stop weir"); // the data path keeps forwarding
+            after.add("systemctl restart weir");
         }
         Path addresses = AddressFile.in(etc);
         List<String> kept = original(addresses).map(AddressFile::read).orElse(List.of());
         // Use "ip address flush", because "ip address delete" would fail for an address that was never added.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
-                .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
+                .forEach(address -> before.add("ip address flush to " + address));
         if (record.copies().containsKey(addresses)
                 && record.copies().keySet().stream().anyMatch(NetworkdDropIns::isDropIn)) {
-            after.addFirst(List.of("networkctl", "reload")); // otherwise networkd would add the addresses again
+            after.addFirst("networkctl reload"); // otherwise networkd would add the addresses again
         }
-        record.program().ifPresent(program -> after.add(List.of("systemctl", "enable", "--now", program)));
+        record.program().ifPresent(program -> after.add("systemctl enable --now " + program));
         daemons.stream()
                 .filter(daemon -> original(fileOf(daemon)).isPresent())
-                .forEach(daemon -> after.add(List.of("systemctl", "start", daemon)));
+                .forEach(daemon -> after.add("systemctl start " + daemon));
     }
 
     private Path fileOf(String daemon) {
@@ -133,12 +131,12 @@ public final class SetupUndo {
 
     public List<String> plan() {
         List<String> lines = new ArrayList<>();
-        before.forEach(command -> lines.add("  " + String.join(" ", command)));
+        before.forEach(command -> lines.add("  " + command));
         existingStaleState().forEach(file -> lines.add("  rename " + file + " to " + SetupHost.freeCopyName(file)));
         record.copies()
                 .forEach((file, copy) -> lines.add(
                         copy.map(kept -> "  restore " + file + " from " + kept).orElse("  remove " + file)));
-        after.forEach(command -> lines.add("  " + String.join(" ", command)));
+        after.forEach(command -> lines.add("  " + command));
         lines.add(
                 "Connections through this host end, unless a peer with Weir takes them over. The current files are kept with the suffix .old, or .old.2 and so on.");
         record.program()
@@ -173,24 +171,23 @@ public final class SetupUndo {
      *
      * @param runsCommands whether to run commands and rename the stored state. It is false if the files are outside
      *     /etc, where no service reads them.
-     * @return the exit code
      */
-    public int run(boolean runsCommands, PrintWriter out) {
+    public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
         if (runsCommands) {
-            before.forEach(command -> services.run(command).ifPresent(failures::add));
+            before.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
             for (Path file : existingStaleState()) {
                 restore(file, Optional.empty());
                 out.println("renamed " + file);
             }
         }
-        for (Map.Entry<Path, Optional<Path>> file : new LinkedHashMap<>(record.copies()).entrySet()) {
-            restore(file.getKey(), file.getValue());
-            record.remove(file.getKey(), services);
-            out.println((file.getValue().isPresent() ? "restored " : "removed ") + file.getKey());
-        }
+        record.copies().forEach((file, copy) -> {
+            restore(file, copy);
+            record.remove(file);
+            out.println((copy.isPresent() ? "restored " : "removed ") + file);
+        });
         if (runsCommands) {
-            after.forEach(command -> services.run(command).ifPresent(failures::add));
+            after.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
         } else {
             out.println("No command was run and no stored state was renamed, because --etc is not /etc.");
         }
@@ -201,7 +198,6 @@ public final class SetupUndo {
             failures.addFirst("the files are restored, but this failed and must be done by hand:");
             throw new CommandFailure(ExitCode.FAILED, failures);
         }
-        return ExitCode.DONE;
     }
 
     /**

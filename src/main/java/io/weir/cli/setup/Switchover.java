@@ -12,7 +12,6 @@ import io.weir.config.setup.SourceWarnings;
 import io.weir.model.Cluster;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -53,24 +52,11 @@ public final class Switchover {
         }
     }
 
-    /** Imports a file and prints the importer's remarks. Throws {@link CommandFailure} if a service would break. */
-    public static Import readIntact(CommandServices services, Path file, PrintWriter out) {
-        Import imported = read(services, file, Optional.empty());
-        imported.remarks().forEach(out::println);
-        out.flush();
-        if (imported.breaks()) {
-            throw CommandFailure.failed(
-                    "nothing was written, because something would break: remove those lines from a copy of " + file
-                            + ", or edit the output of 'weir import' by hand");
-        }
-        return imported;
-    }
-
     private static Import.Host host(CommandServices services) {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** Requires that the source addresses are free and can move with the VIPs. Returns warnings. */
+    /** Throws {@link CommandFailure} unless the addresses are free and can move with the VIPs. Returns warnings. */
     public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
         sources.forEach(source -> requireMovable(source, peer));
         List<IpAddress> taken = sources.stream()
@@ -114,7 +100,9 @@ public final class Switchover {
                         .formatted(seeds(other))));
         boolean sharesVips = peer.isPresent() && isShared && vrrp.isPresent();
         List<IpAddress> fixed = sharesVips ? fixedAddresses(peer.get()) : List.of();
-        return files(imported.configuration(settings), peer.isPresent(), Optional.empty(), fixed);
+        SetupFiles files = files(imported.configuration(settings), Optional.empty(), fixed);
+        peer.ifPresent(_ -> files.addKeyring(SetupHost.SERVICE_GROUP));
+        return files;
     }
 
     /**
@@ -132,7 +120,7 @@ public final class Switchover {
                 "--source-address: nothing would add " + source
                         + " to this host: add it to a virtual_ipaddress block in keepalived.conf first");
         List<Network.Held> subnets = network.addresses().stream()
-                .filter(held -> held.hasNeighbours() && held.network().contains(source))
+                .filter(held -> held.isNeighbour(source))
                 .toList();
         CommandFailure.refuseIf(
                 subnets.isEmpty()
@@ -152,13 +140,13 @@ public final class Switchover {
     }
 
     public SetupFiles filesForJoining(String configuration, String keys) {
-        return files(configuration, true, Optional.of(keys), List.of());
+        return files(configuration, Optional.of(keys), List.of());
     }
 
-    private SetupFiles files(
-            String configuration, boolean hasPeer, Optional<String> keys, List<IpAddress> fixedAddresses) {
-        return new SetupFiles(etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, SetupHost.SERVICE_GROUP)
-                .replacing(imported.dialect(), fixedAddresses);
+    private SetupFiles files(String configuration, Optional<String> keys, List<IpAddress> fixedAddresses) {
+        SetupFiles files = new SetupFiles(etc, configuration, keys);
+        vrrp.ifPresent(file -> files.addKeepalived(file.text()));
+        return files.replacing(imported.dialect(), fixedAddresses);
     }
 
     /** Lists both this host and its peer as cluster seeds, because the peer later gets a copy of this configuration. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.setup;
 
+import io.weir.model.Cidr;
 import io.weir.model.Destination;
 import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
@@ -95,7 +96,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // use loose reverse path filtering (2), which works only if the device has an address
+        if (isV4) { // Use loose reverse path filtering (2), which works only if the device has an address.
             // all/rp_filter need not change: the kernel uses the higher of that value and the device's own.
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
@@ -103,7 +104,7 @@ public record BackendDraft(
     }
 
     private static String address(IpAddress vip, String device) {
-        return "ip address replace " + vip + "/" + vip.family().bits() + " dev " + device;
+        return "ip address replace " + Cidr.of(vip) + " dev " + device;
     }
 
     /** Returns a command that sets a sysctl through /proc, because a minimal server may lack the sysctl program. */

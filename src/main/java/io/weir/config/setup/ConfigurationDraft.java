@@ -6,7 +6,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -17,11 +16,17 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
 
     static final String OPTIONS = ";; `weir setup --join` reads this: ";
     private static final String KEYRING = ":keyring-file \"/etc/weir/keyring\"";
+    private static final String SOURCE_NETWORKS =
+            "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks";
     private static final String REVISIONS =
             "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true";
 
     String text(boolean isShared, String options) {
-        String settings = ownSources() + sourceNetworks() + vipKeys() + addressHook() + cluster(options);
+        String settings = vector("\n  :source-addresses", ownSources())
+                + vector(SOURCE_NETWORKS, request.sourceNetworks())
+                + vipKeys()
+                + addressHook()
+                + cluster(options);
         return """
                 ;; Written by `weir setup`. `weir check` shows any errors in it; %s.
                 {:proxies
@@ -34,34 +39,28 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
                   :admin-api {:enabled true :api-key-file "/etc/weir/api-key"}%s}}
                 """.formatted(
                         isShared ? "`weir edit` changes all nodes" : "`systemctl reload weir` applies changes",
-                        proxies(),
+                        request.vips().stream().map(this::proxy).collect(Collectors.joining("\n\n  ")),
                         checks().strip().replace("\n", "\n  "),
                         (isShared ? REVISIONS : "") + settings);
     }
 
-    private String proxies() {
-        List<String> proxies = new ArrayList<>();
-        for (IpAddress vip : request.vips()) {
-            proxies.add("""
+    private String proxy(IpAddress vip) {
+        // The other node gets a copy of this file, but its interface names may differ. So name an interface only if
+        // the user has specified one.
+        boolean namesInterface = request.peer().isEmpty() || request.clients().isPresent();
+        return """
                     {:name "%s"
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
-                            name(vip),
-                            // The other node gets a copy of this file, but its interface names may differ. So name an
-                            // interface only if the user has specified one.
-                            request.peer().isPresent() && request.clients().isEmpty()
-                                    ? ""
-                                    : ":interfaces [\"" + place.clients.get(vip) + "\"] ",
-                            ports(request.ports()),
-                            vip,
-                            request.protocol().name().toLowerCase(Locale.ROOT),
-                            forwarding(vip),
-                            targets(request.backendFamily(vip))));
-        }
-        return String.join("\n\n  ", proxies);
+                        name(vip),
+                        namesInterface ? ":interfaces [\"" + place.clients.get(vip) + "\"] " : "",
+                        ports(request.ports()),
+                        vip,
+                        request.protocol().name().toLowerCase(Locale.ROOT),
+                        forwarding(vip),
+                        targets(request.backendFamily(vip)));
     }
 
-    /** Returns the configuration text that sets a proxy's forwarding mode, such as {@code :mode :dsr}. */
     private String forwarding(IpAddress vip) {
         if (request.mode() == Mode.DSR) {
             return "\n   :mode :dsr" + (place.isRouted(vip) ? "\n   :encapsulation :ipip" : "");
@@ -73,7 +72,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
         return local
                 + (request.mode() == Mode.FULL_NAT ? "\n   :mode :full-nat" : "\n   :hairpin true")
                 + (request.backendFamily(vip) == vip.family() ? "" : "\n   :cross-family true")
-                + (request.usesBgp() ? "" : sourcesKey("\n   ", sources(vip)));
+                + (request.usesBgp() ? "" : vector("\n   :source-addresses", sources(vip)));
     }
 
     /** Returns the NAT source addresses. With VRRP, the default is a VIP, because it moves on a failover. */
@@ -92,31 +91,19 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
         return fallback.stream().toList();
     }
 
-    /** Returns the node-wide :source-addresses setting for a BGP setup, in which each node has its own addresses. */
-    String ownSources() {
-        List<IpAddress> own = request.vips().stream()
+    List<IpAddress> ownSources() {
+        return request.vips().stream()
                 .filter(vip -> request.usesBgp() && translatesSource(vip))
                 .flatMap(vip -> sources(vip).stream())
                 .distinct()
                 .toList();
-        return sourcesKey("\n  ", own);
     }
 
     private boolean translatesSource(IpAddress vip) {
         return request.mode() == Mode.FULL_NAT || place.needsHairpin(vip);
     }
 
-    private String sourceNetworks() {
-        return vector(
-                "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks",
-                request.sourceNetworks());
-    }
-
-    static String sourcesKey(String indent, List<IpAddress> sources) {
-        return vector(indent + ":source-addresses", sources);
-    }
-
-    private static String vector(String key, List<?> values) {
+    static String vector(String key, List<?> values) {
         return values.isEmpty()
                 ? ""
                 : values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(" ", key + " [", "]"));
@@ -194,11 +181,11 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
         if (request.peer().isEmpty()) {
             return "";
         }
-        String seeds = place.nodes().stream()
-                .map(peer -> "\"" + peer.beforePort() + ":" + Cluster.DEFAULT.bindPort() + "\"")
-                .collect(Collectors.joining(" "));
-        String keys = String.join(
-                "\n            ", ":enabled true", ":bind-address :auto", ":seeds [" + seeds + "]", KEYRING);
+        List<String> seeds = place.nodes().stream()
+                .map(node -> node.beforePort() + ":" + Cluster.DEFAULT.bindPort())
+                .toList();
+        String keys =
+                String.join("\n            ", ":enabled true", ":bind-address :auto", vector(":seeds", seeds), KEYRING);
         return "\n  " + OPTIONS + options + "\n  :cluster {" + keys + "}";
     }
 }

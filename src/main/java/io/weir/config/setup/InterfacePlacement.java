@@ -7,6 +7,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,10 +24,11 @@ final class InterfacePlacement {
     final Map<IpAddress, String> clients = new LinkedHashMap<>();
     /** The local address from which this host reaches the other Weir node; empty if there is no other node. */
     final Optional<IpAddress> own;
-    /** Maps each default gateway of the backends to this host's interface and address in that subnet. */
-    final Map<IpAddress, Held> gateways = new LinkedHashMap<>();
-    /** Like {@link #gateways}, for the NAT source addresses, except VIPs and those whose prefix BGP announces. */
-    final Map<IpAddress, Held> sources = new LinkedHashMap<>();
+    /** The backends' default gateways, each with the interface and subnet to which it belongs. */
+    final List<Held> gateways = new ArrayList<>();
+
+    /** The NAT source addresses, except VIPs and those whose prefix BGP announces. */
+    final List<Held> sources = new ArrayList<>();
     /** The BGP router id: an address of this host, preferably IPv4. Empty without BGP. */
     final Optional<IpAddress> routerId;
 
@@ -49,7 +51,7 @@ final class InterfacePlacement {
         own = request.peer().map(this::ownAddress);
         if (request.peer().isPresent() && request.mode() == Mode.NAT) {
             request.vips().forEach(vip -> requireGateway(request.backendFamily(vip)));
-            request.gateways().forEach(gateway -> gateways.put(gateway, placeGateway(gateway)));
+            request.gateways().forEach(gateway -> gateways.add(placeGateway(gateway)));
         }
         request.targets().forEach(conflicts::requireVip);
         if (request.isPair() && request.mode() == Mode.FULL_NAT) {
@@ -57,6 +59,14 @@ final class InterfacePlacement {
         }
         routerId = request.routers().stream().map(this::besideRouter).min(Comparator.naturalOrder());
         request.sources().forEach(this::placeSource);
+    }
+
+    /** Returns the VIPs and NAT source addresses that must be on an interface. With BGP, the VIPs are routed. */
+    List<Held> serviceAddresses() {
+        Stream<Held> vips = clients.entrySet().stream().map(vip -> Held.single(vip.getValue(), vip.getKey()));
+        return request.usesBgp()
+                ? sources
+                : Stream.concat(vips, sources.stream()).toList();
     }
 
     /** Whether a VIP needs hairpin NAT, because its clients are on the same link as a backend. */
@@ -91,10 +101,8 @@ final class InterfacePlacement {
         return network.subnetOf(router)
                 .map(Held::address)
                 .filter(address -> !address.equals(router))
-                .orElseThrow(
-                        () -> new SetupException(
-                                "the router " + router
-                                        + " is not directly connected to this host: name its address in one of this host's networks with --bgp"));
+                .orElseThrow(() -> new SetupException("the router " + router + " is not directly connected to this"
+                        + " host: name its address in one of this host's networks with --bgp"));
     }
 
     private void placeSource(IpAddress source) {
@@ -108,20 +116,19 @@ final class InterfacePlacement {
             return;
         }
         String withBgp = ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28";
-        Held subnet = network.subnetOf(source)
+        String link = network.subnetOf(source)
+                .map(Held::interfaceName)
                 .or(() -> routedByHook(source))
                 .orElseThrow(() -> new SetupException("the source address " + source
                         + " is not in any network of this host: name a free address in the backends' network"
                         + (request.usesBgp() ? withBgp : "")));
-        sources.put(source, subnet);
+        sources.add(Held.single(link, source));
     }
 
     /** With --address-hook, finds a source address's interface by route, as some clouds give each host only a /32. */
-    private Optional<Held> routedByHook(IpAddress source) {
-        return request.cloud()
-                .addressHook()
-                .flatMap(_ -> network.find(source)
-                        .or(() -> network.interfaceTo(source).map(name -> new Held(name, source, Cidr.of(source)))));
+    private Optional<String> routedByHook(IpAddress source) {
+        Optional<String> holder = network.find(source).map(Held::interfaceName);
+        return request.cloud().addressHook().flatMap(_ -> holder.or(() -> network.interfaceTo(source)));
     }
 
     /**
@@ -167,17 +174,15 @@ final class InterfacePlacement {
     private void requireBackend(Endpoint target) {
         if (!isOnThisHost(target)) {
             requireRoute(target);
-        } else if (request.peer().isPresent() && target.address().isLoopback()) {
-            throw new SetupException(
-                    "the other load balancer cannot reach the backend " + target.address()
-                            + ": name this host's own address with --target",
-                    Part.TARGETS,
-                    Part.PEER);
-        } else if (request.peer().isPresent() && !request.allowsNodesAsBackends()) {
-            throw new SetupException(
-                    "the backend " + target.address() + " is this host: " + RequestConflicts.NODES_AS_BACKENDS,
-                    Part.TARGETS,
-                    Part.PEER);
+            return;
+        }
+        IpAddress address = target.address();
+        if (request.peer().isPresent() && (address.isLoopback() || !request.allowsNodesAsBackends())) {
+            String error = address.isLoopback()
+                    ? "the other load balancer cannot reach the backend " + address
+                            + ": name this host's own address with --target"
+                    : "the backend " + address + " is this host: " + RequestConflicts.NODES_AS_BACKENDS;
+            throw new SetupException(error, Part.TARGETS, Part.PEER);
         }
     }
 
@@ -200,7 +205,6 @@ final class InterfacePlacement {
         }
     }
 
-    /** Finds the interface on which a VIP's clients arrive. Tries the local subnets first, and then a route lookup. */
     private String clientInterface(IpAddress vip) {
         return network.subnetOf(vip)
                 .or(() -> network.find(vip))
@@ -213,7 +217,6 @@ final class InterfacePlacement {
                         Part.INTERFACE));
     }
 
-    /** Returns this host's source address for traffic to the peer. VIPs and floating gateways are never chosen. */
     private IpAddress ownAddress(IpAddress peer) {
         if (network.holds(peer)) {
             throw new SetupException(
@@ -255,6 +258,7 @@ final class InterfacePlacement {
                             Part.TARGETS));
         }
         return network.subnetOf(gateway)
+                .map(subnet -> new Held(subnet.interfaceName(), gateway, subnet.network()))
                 .orElseThrow(() -> new SetupException(
                         "the gateway " + gateway
                                 + " is not in any network of this host: it must be in the backends' network",

@@ -42,7 +42,7 @@ public interface Network {
     /** Returns this host's address in the smallest subnet that contains {@code address}. */
     default Optional<Held> subnetOf(IpAddress address) {
         return addresses().stream()
-                .filter(held -> held.hasNeighbours() && held.network().contains(address))
+                .filter(held -> held.isNeighbour(address))
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
@@ -70,7 +70,7 @@ public interface Network {
                 .filter(held -> !floating.contains(held.address()))
                 .toList();
         return fixed.stream()
-                .filter(held -> held.hasNeighbours() && held.network().contains(other))
+                .filter(held -> held.isNeighbour(other))
                 .findFirst()
                 .or(() -> fixed.stream()
                         .filter(held -> held.address().family() == other.family()
@@ -80,6 +80,20 @@ public interface Network {
     }
 
     record Held(String interfaceName, IpAddress address, Cidr network) {
+
+        /** Returns the address as a /32 or /128, which is how VIPs are added. */
+        public static Held single(String interfaceName, IpAddress address) {
+            return new Held(interfaceName, address, Cidr.of(address));
+        }
+
+        /** Returns {@code ADDRESS/BITS dev INTERFACE}, the syntax of ip(8) and keepalived. */
+        public String text() {
+            return address + "/" + network.prefixLength() + " dev " + interfaceName;
+        }
+
+        public boolean isNeighbour(IpAddress other) {
+            return hasNeighbours() && network.contains(other);
+        }
 
         /** Whether the subnet has room for other hosts, that is, whether it is larger than a /32 or /128. */
         public boolean hasNeighbours() {

@@ -39,12 +39,8 @@ record RequestConflicts(SetupRequest request) {
         String peer = "--peer is the other load balancer's own address";
         refuseShared(request.sources(), Part.TARGETS, "a backend: --source-address is an address of the load balancer");
         refuseShared(request.sources(), Part.PEER, "the peer's own: --source-address" + floating);
-        refuseShared(
-                request.vips(),
-                Part.TARGETS,
-                "a VIP and a backend: name the backend's own address with --target",
-                Part.TARGETS,
-                Part.VIPS);
+        String both = "a VIP and a backend: name the backend's own address with --target";
+        refuseShared(request.vips(), Part.TARGETS, both, Part.TARGETS, Part.VIPS);
         refuseOverlap(Part.PEER, Part.VIPS, "a VIP, which moves: " + peer);
         refuseOverlap(Part.PEER, Part.GATEWAYS, "the backends' gateway, which moves: " + peer);
         if (!request.allowsNodesAsBackends()) {

@@ -69,8 +69,7 @@ public final class RoutedSources {
 
     /** Returns the BIRD filter terms that limit which routes this router gets; empty if it gets all routes. */
     String exportCondition(IpAddress router) {
-        String prefixes = request.sourceNetworks().stream()
-                .filter(prefix -> prefix.address().family() == router.family())
+        String prefixes = request.sourceNetworks(router.family()).stream()
                 .map(prefix -> prefix + "+")
                 .collect(Collectors.joining(", "));
         if (prefixes.isEmpty() || routers(router.family()).allMatch(this::carriesReplies)) {
@@ -99,8 +98,8 @@ public final class RoutedSources {
                     "  - each node needs an address of its own in it, and no other host may use it"));
         }
         boolean hasFixedSource = request.vips().stream()
-                .anyMatch(vip -> request.sourceNetworks().stream()
-                        .noneMatch(prefix -> prefix.address().family() == request.backendFamily(vip)));
+                .map(request::backendFamily)
+                .anyMatch(family -> request.sourceNetworks(family).isEmpty());
         if (hasFixedSource
                 && request.mode() == Mode.FULL_NAT
                 && request.usesBgp()

@@ -1,13 +1,12 @@
 package io.weir.config.setup;
 
+import io.weir.config.setup.Network.Held;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -42,19 +41,15 @@ public final class Setup {
         return new ConfigurationDraft(request, place).text(isShared, options(place.nodes()));
     }
 
-    /** Adapts a peer's configuration text to this host, by putting in this host's NAT source addresses. */
-    public String configuration(String ofPeer) {
-        return withSourcesKey(
-                ofPeer, new ConfigurationDraft(request, place).ownSources().strip());
+    /** Returns the NAT source addresses that belong to this node alone. Only a BGP setup has any. */
+    public List<IpAddress> ownSources() {
+        return new ConfigurationDraft(request, place).ownSources();
     }
 
     /** Replaces the source addresses in a peer's configuration text with {@code own}, unless that list is empty. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
-        return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
-    }
-
-    private static String withSourcesKey(String ofPeer, String key) {
-        return key.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
+        String key = ConfigurationDraft.vector(":source-addresses", own);
+        return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
     }
 
     /** Returns notes for the operator on how the network must be set up for full NAT with BGP. */
@@ -79,7 +74,8 @@ public final class Setup {
 
     /** Returns the text of {@code keepalived.conf}; empty unless the setup is for a VRRP pair. */
     public Optional<String> keepalived() {
-        return request.isPair() ? Optional.of(KeepalivedDraft.of(request, place, network, isShared)) : Optional.empty();
+        KeepalivedDraft draft = new KeepalivedDraft(request, place, network);
+        return request.isPair() ? Optional.of(draft.text(isShared)) : Optional.empty();
     }
 
     /** Suggests {@code --vm-timers} if this host is a virtual machine in a pair and the option is not set. */
@@ -92,7 +88,7 @@ public final class Setup {
     /** Warns about NAT source addresses that are in use. Sends no ARP in a cloud, which may answer for any address. */
     public List<String> sourceWarnings() {
         List<String> warnings = new ArrayList<>();
-        for (IpAddress source : place.sources.keySet()) {
+        for (IpAddress source : place.sources.stream().map(Held::address).toList()) {
             Optional<String> fixed = SourceWarnings.fixed(source, network);
             if (fixed.isPresent() && request.isPair()) {
                 warnings.add(fixed.get());
@@ -117,9 +113,8 @@ public final class Setup {
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()
-                .filter(address -> isOnLink(address.getKey()))
-                .filter(address -> !network.holds(address.getKey()) || added.contains(withInterface(address)))
-                .map(Setup::withInterface)
+                .filter(own -> isOnLink(own.address()) && (!network.holds(own.address()) || added.contains(own.text())))
+                .map(Held::text)
                 .toList();
     }
 
@@ -129,24 +124,18 @@ public final class Setup {
      */
     public List<String> missingAddresses() {
         return ownAddresses()
-                .filter(address -> !isOnLink(address.getKey()) && !network.holds(address.getKey()))
-                .map(Setup::withInterface)
+                .filter(own -> !isOnLink(own.address()) && !network.holds(own.address()))
+                .map(Held::text)
                 .toList();
     }
 
-    /** Returns the VIPs and NAT source addresses to add, each with its interface; empty if keepalived adds them. */
-    private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
-        Map<IpAddress, String> wanted = new LinkedHashMap<>(request.usesBgp() ? Map.of() : place.clients);
-        place.sources.forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
-        return wanted.entrySet().stream().filter(_ -> !request.isPair());
+    /** Empty for a pair, in which keepalived adds the addresses. */
+    private Stream<Held> ownAddresses() {
+        return request.isPair() ? Stream.empty() : place.serviceAddresses().stream();
     }
 
     private boolean isOnLink(IpAddress address) {
         return network.addresses().stream().anyMatch(held -> held.network().contains(address));
-    }
-
-    private static String withInterface(Map.Entry<IpAddress, String> address) {
-        return address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue();
     }
 
     /** Returns the {@code weir setup} options for the peer host. Omits interface names, which may differ there. */
@@ -168,9 +157,9 @@ public final class Setup {
         if (request.mode() != Mode.NAT) {
             options.add(request.mode() == Mode.DSR ? "--mode dsr" : "--mode full-nat");
         }
-        request.sources().stream()
-                .filter(_ -> request.isPair())
-                .forEach(source -> options.add("--source-address " + source));
+        if (request.isPair()) {
+            request.sources().forEach(source -> options.add("--source-address " + source));
+        }
         options.add("--name " + request.name());
         peers.forEach(peer -> options.add("--peer " + peer));
         request.peering().ifPresent(peering -> {

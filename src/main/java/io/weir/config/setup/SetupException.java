@@ -10,7 +10,7 @@ public final class SetupException extends RuntimeException {
 
     private final transient List<Part> parts;
 
-    SetupException(String message, Part... parts) {
+    public SetupException(String message, Part... parts) {
         super(message);
         this.parts = List.of(parts);
     }

@@ -69,6 +69,12 @@ public record SetupRequest(
             List<IpAddress> morePeers,
             List<Cidr> sourceNetworks) {}
 
+    List<Cidr> sourceNetworks(IpAddress.Family family) {
+        return sourceNetworks().stream()
+                .filter(prefix -> prefix.address().family() == family)
+                .toList();
+    }
+
     List<Cidr> sourceNetworks() {
         return peering.map(Peering::sourceNetworks).orElse(List.of());
     }
@@ -98,13 +104,12 @@ public record SetupRequest(
         return isPair() && mode == Mode.FULL_NAT;
     }
 
-    /** Returns the family of a VIP's backends: the VIP's own, unless full NAT has backends only in the other one. */
+    /** Returns the family of a VIP's backends. Only in full NAT can it differ from the VIP's own family. */
     IpAddress.Family backendFamily(IpAddress vip) {
-        List<IpAddress.Family> families =
-                targets.stream().map(target -> target.address().family()).toList();
-        return mode != Mode.FULL_NAT || families.isEmpty() || families.contains(vip.family())
-                ? vip.family()
-                : families.getFirst();
+        boolean crossesFamilies = mode == Mode.FULL_NAT
+                && !targets.isEmpty()
+                && targets(vip.family()).findAny().isEmpty();
+        return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
     /** Returns a VIP in the address family of the backends of {@code vip}, preferably {@code vip} itself. */

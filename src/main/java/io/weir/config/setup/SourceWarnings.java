@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Warns about full NAT source addresses that are probably mistakes. These are not errors, because this host cannot be
@@ -23,13 +22,14 @@ public final class SourceWarnings {
 
     private SourceWarnings() {}
 
-    /** Warns once about each source address outside a server's subnet, to which the server needs an extra route. */
+    /** Warns once about each source address outside a server's subnet, because replies would need an extra route. */
     public static List<String> outsideSubnet(Desired desired, Network network) {
         Map<IpAddress, String> warnings = new LinkedHashMap<>();
         for (Proxy proxy : desired.proxies()) {
             for (IpAddress source : proxy.sourceAddresses(desired.settings())) {
                 if (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT && !isRouted(source, desired.settings(), network)) {
-                    remoteServers(proxy, network)
+                    proxy.fixedEndpoints()
+                            .filter(server -> !server.address().isLoopback() && !network.holds(server.address()))
                             .filter(server -> server.address().family() == source.family())
                             .flatMap(server -> outsideSubnet(source, server, network).stream())
                             .findFirst()
@@ -47,11 +47,6 @@ public final class SourceWarnings {
                         && network.subnetOf(source).isEmpty());
     }
 
-    private static Stream<Endpoint> remoteServers(Proxy proxy, Network network) {
-        return proxy.fixedEndpoints()
-                .filter(server -> !server.address().isLoopback() && !network.holds(server.address()));
-    }
-
     /**
      * Warns if the source address is outside the subnet that leads to the server. For a directly connected server, that
      * is the server's own subnet. For a server behind a router, it is any subnet of this host's outgoing interface.
@@ -64,15 +59,15 @@ public final class SourceWarnings {
                         .filter(held -> link.equals(Optional.of(held.interfaceName())))
                         .filter(held -> held.hasNeighbours() && held.address().family() == source.family())
                         .toList());
-        if (subnets.stream().anyMatch(held -> held.network().contains(source))) {
+        if (subnets.isEmpty()
+                || subnets.stream().anyMatch(held -> held.network().contains(source))) {
             return Optional.empty();
         }
-        return subnets.stream()
-                .findFirst()
-                .map(held -> "warning: the source address " + source + " is outside " + held.network()
-                        + ", the subnet that leads to the server " + server.scopedAddress()
-                        + ": name a free address in that subnet with --source-address, or route the server's replies to "
-                        + source + " through " + held.interfaceName() + " of this host");
+        Held held = subnets.getFirst();
+        return Optional.of("warning: the source address " + source + " is outside " + held.network()
+                + ", the subnet that leads to the server " + server.scopedAddress()
+                + ": name a free address in that subnet with --source-address, or route the server's replies to "
+                + source + " through " + held.interfaceName() + " of this host");
     }
 
     /** Returns the warning for a source address that another host has; see {@link Network#isTaken}. */

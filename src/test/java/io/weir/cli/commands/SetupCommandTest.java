@@ -233,7 +233,9 @@ class SetupCommandTest {
                 List.of(),
                 Optional.empty(),
                 SetupRequest.Cloud.NONE);
-        new SetupFiles(etc, Setup.of(request, services.network()), "daemon").write(services);
+        SetupFiles files = new SetupFiles(etc, Setup.of(request, services.network()));
+        files.addKeyring("daemon");
+        files.write(services);
         assertThat(services.written).containsEntry(keyring, "key");
     }
 
