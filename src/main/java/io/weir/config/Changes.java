@@ -125,11 +125,14 @@ public final class Changes {
         }
     }
 
-    /** Returns the union of the keys of two maps, in order. */
+    /** Returns the keys of {@code first}, followed by the keys that only {@code second} has. */
     static Set<String> allKeys(Map<?, ?> first, Map<?, ?> second) {
         Set<String> keys = new LinkedHashSet<>();
-        first.keySet().forEach(key -> keys.add(String.valueOf(key)));
-        second.keySet().forEach(key -> keys.add(String.valueOf(key)));
+        for (Map<?, ?> map : List.of(first, second)) {
+            for (Object key : map.keySet()) {
+                keys.add(String.valueOf(key));
+            }
+        }
         return keys;
     }
 

@@ -219,7 +219,7 @@ public final class ConfigFile {
         return warnings.stream().map(warning -> warning.render(name)).toList();
     }
 
-    /** Opens the files of targets only for a configuration from a file, because any other may be untrusted. */
+    /** A configuration that was not read from a file may be untrusted, so the files that it names are not opened. */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
         if (path.isEmpty()) {
             return List.of();

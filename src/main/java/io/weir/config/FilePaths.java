@@ -39,7 +39,7 @@ public final class FilePaths {
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
-        // Another program of :commands may not expect the arguments that Weir passes to an address hook.
+        // The hook only selects a program of :commands, but that program may not expect the arguments of a hook.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));

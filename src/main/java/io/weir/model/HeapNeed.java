@@ -85,7 +85,9 @@ public final class HeapNeed {
         long bytes = proxy.listen().listeners() * LISTENER;
         for (Group group : proxy.groups().toList()) {
             bytes += configBytes(group);
-            group.targets().forEach(target -> destinations.add(target.destination()));
+            for (Target target : group.targets()) {
+                destinations.add(target.destination());
+            }
         }
         int prefixes = Prefixes.size(proxy.option(ProxyOption.ALLOW)) + Prefixes.size(proxy.option(ProxyOption.DENY));
         return bytes + destinations.size() * proxyTarget(proxy.isChecked(settings)) + prefixes * PREFIX;

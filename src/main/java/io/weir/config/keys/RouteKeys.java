@@ -39,7 +39,9 @@ public final class RouteKeys {
                     .required(SOURCE, SOURCE_HINT, SourceRoute::source);
             Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
             boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
-            return source.flatMap(from -> targets.map(to -> new SourceRoute(from, to, persistent)));
+            return source.isEmpty() || targets.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(new SourceRoute(source.get(), targets.get(), persistent));
         });
         return structure.named("SourceRoute", TARGETS_ONCE);
     }

@@ -35,7 +35,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
                 settings.control().metrics(), settings.control().adminApi());
     }
 
-    /** Reports a key of the map at {@code path} whose value duplicates that in the map at {@code first}. */
+    /** Reports that {@code key} has the same value in the maps at {@code first} and at {@code path}. */
     private void duplicate(String key, String path, String first, String message) {
         String earlier = Paths.key(first, key);
         int line = lines.of(earlier);

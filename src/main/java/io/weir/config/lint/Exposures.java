@@ -133,7 +133,7 @@ public final class Exposures {
                         warnings.add(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /** Warns if a proxy has the admin API as a target, which exposes even a loopback address to its clients. */
+    /** Warns if a proxy has the admin API as a target. The proxy's clients then reach the API even on loopback. */
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);

@@ -91,7 +91,7 @@ public final class IneffectiveSettings {
 
     /**
      * Returns a note for each group whose weights add up to almost 100, and so may be percentages with a typo. Groups
-     * with an :srv or :file target are skipped, because its weight only scales the weights of the discovered targets.
+     * with an :srv or :file target are skipped, because such a target's weight only scales the discovered weights.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()

@@ -17,7 +17,7 @@ public final class HostName {
 
     private HostName() {}
 
-    /** Removes a name's trailing dot. Throws IllegalArgumentException if it is invalid or looks like an address. */
+    /** Returns the name without a trailing dot. Throws IllegalArgumentException for an invalid name or an address. */
     public static String parse(String text) {
         String name = text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
         String[] labels = name.split("\\.", -1);

@@ -134,7 +134,7 @@ public final class Keys<R> {
             return section.maybe(name, kind);
         }
 
-        /** Reads a key with a default, which the configuration writer omits. */
+        /** Reads a key with a default. The configuration writer omits the key if its value is the default. */
         public <T> T omitDefault(Kind<T> kind, T fallback, String otherwise, Function<R, T> value) {
             if (declared != null) {
                 declare(kind, Optional.empty(), otherwise, value.andThen(found -> unlessEqual(found, fallback)));

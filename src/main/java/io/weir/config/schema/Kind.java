@@ -111,7 +111,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /** A secret without blanks. Errors never quote it, and name it by {@code what}, such as "an api-key". */
+    /** Accepts a secret string. Errors show {@code what}, such as "an api-key", instead of the secret. */
     static Kind<String> secret(String what, int minLength) {
         String allowed = what + " is a string of at least " + minLength + " characters without blanks";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";

@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refusal to save the lists within this time is retried, because it probably collided with another reload. */
+    /** A save that is refused within this time is retried: such a quick refusal suggests a concurrent reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;

@@ -15,7 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Bit 0 of SigIgn means that SIGHUP is ignored. A JVM that starts that way never handles the signal. */
+    /** Bit 0 of SigIgn stands for SIGHUP. If SIGHUP is ignored when a JVM starts, the JVM never handles it. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
