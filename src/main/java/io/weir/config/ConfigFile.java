@@ -14,8 +14,8 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.lint.Contradictions;
 import io.weir.config.lint.Exposures;
 import io.weir.config.lint.IneffectiveSettings;
+import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Section;
 import io.weir.config.schema.Value;
 import io.weir.linux.files.FileAccess;
 import io.weir.model.Desired;
@@ -49,6 +49,7 @@ public final class ConfigFile {
     public static final int MAX_BYTES = 8 << 20;
 
     private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";
+    static final String PROXIES_HINT = "write a vector of proxies";
 
     private final String name;
     private final Desired desired;
@@ -154,45 +155,36 @@ public final class ConfigFile {
     static ConfigFile read(Edn document, String fileName) {
         Lines lines = new Lines(document);
         ConfigFindings findings = new ConfigFindings(lines);
-        Desired desired = decode(new Value(document, "", findings), lines);
+        Optional<Keys<Desired>> root = Keys.open(new Value(document, "", findings), ALLOWED, Optional.empty());
+        Optional<Desired> desired = root.map(keys -> decode(keys, lines, findings));
         ConfigException.throwIfAny(fileName, findings.errors());
-        return new ConfigFile(fileName, desired, lines, Optional.empty());
+        return new ConfigFile(fileName, desired.orElseThrow(), lines, Optional.empty());
     }
 
     /** Parses all sections. An invalid section is omitted or gets its default, so that later errors are found too. */
-    private static Desired decode(Value document, Lines lines) {
-        Optional<Section> whole = Section.open(document, ALLOWED);
-        if (whole.isEmpty()) {
-            return new Desired(List.of(), Settings.DEFAULT);
+    private static Desired decode(Keys<Desired> keys, Lines lines, ConfigFindings findings) {
+        Settings settings = keys.read("settings", SettingsKeys.STRUCTURE).orElse(Settings.DEFAULT);
+        if (!settings.revisions() && !keys.has("proxies")) {
+            keys.refuse("proxies", "is missing; " + PROXIES_HINT);
         }
-        Section section = whole.get();
-        Settings settings = section.maybe("settings", SettingsKeys.STRUCTURE).orElse(Settings.DEFAULT);
-        Optional<SortedMap<Integer, Proxy>> written = settings.revisions()
-                ? section.maybe("proxies", value -> proxies(value, settings))
-                : section.required("proxies", value -> proxies(value, settings), "write a vector of proxies");
-        SortedMap<Integer, Proxy> proxies = written.orElseGet(TreeMap::new);
-        section.close();
+        List<Value> items =
+                keys.read("proxies", value -> value.items(PROXIES_HINT)).orElse(List.of());
+        Kind<Proxy> reader = ProxyKeys.under(settings);
+        SortedMap<Integer, Proxy> proxies = new TreeMap<>();
+        for (int i = 0; i < items.size(); i++) {
+            int index = i;
+            reader.read(items.get(i)).ifPresent(proxy -> proxies.put(index, proxy));
+        }
+        keys.close();
         long listeners = proxies.values().stream()
                 .mapToLong(proxy -> proxy.listen().listeners())
                 .sum();
         if (listeners > ListenKeys.MAX_LISTENERS) {
-            section.refuse("proxies", ListenKeys.tooMany(listeners));
+            keys.refuse("proxies", ListenKeys.tooMany(listeners));
         } else {
-            Contradictions.find(proxies, settings, lines, document.findings());
+            Contradictions.find(proxies, settings, lines, findings);
         }
         return new Desired(List.copyOf(proxies.values()), settings);
-    }
-
-    private static Optional<SortedMap<Integer, Proxy>> proxies(Value value, Settings settings) {
-        Kind<Proxy> reader = ProxyKeys.under(settings);
-        return value.items("write a vector of proxies").map(items -> {
-            SortedMap<Integer, Proxy> proxies = new TreeMap<>();
-            for (int i = 0; i < items.size(); i++) {
-                int index = i;
-                reader.read(items.get(i)).ifPresent(proxy -> proxies.put(index, proxy));
-            }
-            return proxies;
-        });
     }
 
     public Desired desired() {

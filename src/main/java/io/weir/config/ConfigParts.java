@@ -13,7 +13,6 @@ import io.weir.config.schema.Reader;
 import io.weir.config.schema.Value;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
-import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
@@ -61,8 +60,7 @@ public final class ConfigParts {
     }
 
     private static Kind<Group> group(Settings settings, Proxy proxy) {
-        Listen listen = proxy.listen();
-        return new GroupKind(proxy.healthDefaults(settings), listen.hasPorts() ? listen.ports() : List.of());
+        return new GroupKind(proxy.healthDefaults(settings), Optional.of(proxy.listen()));
     }
 
     /** Reads a {@code :health-check}. Missing keys are taken from {@code base}. */

@@ -1,10 +1,8 @@
 package io.weir.config;
 
 import io.weir.config.edn.ConfigFindings;
-import io.weir.config.edn.Edn;
 import io.weir.config.edn.Lines;
 import io.weir.config.keys.ListenKeys;
-import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Value;
 import io.weir.model.Desired;
@@ -30,21 +28,15 @@ public final class Flags {
         if (interfaces.isEmpty()) {
             findings.add("--interface", 0, "is missing; name the interface to listen on, such as --interface eth0");
         }
-        List<Edn> names =
-                interfaces.stream().<Edn>map(name -> new Edn.Text(name, 0)).toList();
-        ListenKeys.INTERFACES.read(new Value(new Edn.Vector(names, 0), "--interface", findings));
-        Kind.PORT.read(new Value(new Edn.Whole(port, 0), "--port", findings));
-        Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
+        ListenKeys.INTERFACES.read(new Value(ConfigParts.edn(interfaces), "--interface", findings));
+        Kind.PORT.read(new Value(ConfigParts.edn(port), "--port", findings));
+        Optional<Endpoint> endpoint = Kind.parsed(Endpoint::parse, "a target is address:port, [address]:port for IPv6")
+                .unicast(Endpoint::address, "a target is one host")
+                .read(new Value(ConfigParts.edn(target), "--target", findings));
         ConfigException.throwIfAny("", findings.errors());
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));
         Group group = new Group(List.of(Target.of(endpoint.orElseThrow())));
         Proxy proxy = new Proxy("default", listen, group, List.of(), List.of(), false, Optional.empty());
         return new Desired(List.of(proxy), Settings.DEFAULT);
-    }
-
-    private static Optional<Endpoint> endpoint(Value value) {
-        return Kind.parsed(Endpoint::parse, "a target is address:port, [address]:port for IPv6")
-                .read(value)
-                .flatMap(found -> TargetKeys.refuseNoHost(value, found));
     }
 }

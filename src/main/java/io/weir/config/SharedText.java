@@ -99,7 +99,7 @@ public final class SharedText {
         }
         ConfigFindings findings = new ConfigFindings(Lines.NONE);
         if (document.find(PROXIES).isEmpty()) {
-            findings.add(PROXIES, document.line(), "is missing; write a vector of proxies");
+            findings.add(PROXIES, document.line(), "is missing; " + ConfigFile.PROXIES_HINT);
         }
         Map<Path, StoredList> stored = StoredList.in(text, name);
         Set<String> supplied = Stream.concat(stored.keySet().stream(), known.keySet().stream())

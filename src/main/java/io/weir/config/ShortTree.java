@@ -2,6 +2,7 @@
 package io.weir.config;
 
 import io.weir.config.keys.SettingsKeys;
+import io.weir.config.keys.TargetKeys;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import java.util.HashMap;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds a {@link ConfigTree} that omits every key whose value is the default. */
 final class ShortTree {
 
-    private static final int EQUAL_WEIGHT = 100;
+    private static final int EQUAL_WEIGHT = TargetKeys.DEFAULT_WEIGHT;
     private static final Map<String, Object> PROXY = ConfigTree.of(ConfigParts.proxy(
             Map.of("name", "p", "listen", Map.of("port", 1), "default-target", "192.0.2.1:1"), Settings.DEFAULT));
     private static final Object PROTOCOLS = map(PROXY.get("listen")).getOrDefault("protocols", "");

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.AddressText;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.Kind;
@@ -37,7 +38,6 @@ import java.util.stream.Stream;
 public final class TargetFile {
 
     private static final int MAX_BYTES = 4 << 20;
-    private static final int DEFAULT_WEIGHT = 100;
     private static final String SHAPE = "write [{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}]";
 
     /** Matches the start of a JSON file. The "[" of an IPv6 target, as in {@code [2001:db8::1]:80}, does not match. */
@@ -183,7 +183,7 @@ public final class TargetFile {
     private void readGroup(JsonParser json) throws IOException, InvalidFileException {
         require(json.currentToken() == JsonToken.START_OBJECT, json, "has a list item that is not an object: " + SHAPE);
         int first = targets.size();
-        int weight = DEFAULT_WEIGHT;
+        int weight = TargetKeys.DEFAULT_WEIGHT;
         boolean hasTargets = false;
         while (json.nextToken() == JsonToken.FIELD_NAME) {
             String key = json.currentName();
@@ -207,7 +207,7 @@ public final class TargetFile {
     }
 
     private int readWeight(JsonParser json) throws IOException, InvalidFileException {
-        int weight = DEFAULT_WEIGHT;
+        int weight = TargetKeys.DEFAULT_WEIGHT;
         while (json.nextToken() == JsonToken.FIELD_NAME) {
             boolean isWeight = json.currentName().equalsIgnoreCase("weight");
             json.nextToken();
@@ -237,7 +237,7 @@ public final class TargetFile {
                 && (!Kind.isOfOneHost(endpoint.address()) || endpoint.address().isLinkLocal())) {
             throw invalid(line, "has a link-local, multicast, broadcast or unspecified address: remove it");
         }
-        targets.add(new Target(destination, DEFAULT_WEIGHT, Optional.empty()));
+        targets.add(new Target(destination, TargetKeys.DEFAULT_WEIGHT, Optional.empty()));
     }
 
     private static Destination destination(String entry) {

@@ -2,6 +2,7 @@
 package io.weir.config;
 
 import io.weir.config.edn.Span;
+import io.weir.config.keys.TargetKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -119,7 +120,7 @@ final class TextPatch {
 
     private static Object weighted(Object target) {
         Map<String, Object> tree = new LinkedHashMap<>(ShortTree.map(target));
-        tree.putIfAbsent("weight", 100);
+        tree.putIfAbsent("weight", TargetKeys.DEFAULT_WEIGHT);
         return tree;
     }
 

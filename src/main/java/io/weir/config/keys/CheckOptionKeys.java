@@ -32,8 +32,8 @@ final class CheckOptionKeys {
             payload(List.of(Form.HEX, Form.REGEX), "write a string, {:hex \"0a 0b\"} or {:regex \"^OK\"}");
 
     private static final String STEPS_HINT = "write a vector of {:send … :expect …}";
-    private static final Kind<List<Step>> STEPS = Kind.atLeastOne(
-            Kind.vectorOf(Structure.<Step>of(STEPS_HINT, keys -> Optional.of(step(keys))), STEPS_HINT), STEPS_HINT);
+    private static final Kind<List<Step>> STEPS =
+            Kind.nonEmptyVectorOf(Structure.of(STEPS_HINT, keys -> Optional.of(step(keys))), STEPS_HINT);
 
     private static final Kind<List<String>> HEADERS = Kind.mapOf(
                     Kind.text("[\\x20-\\x7e]*", "a header's value is one line of ASCII"),

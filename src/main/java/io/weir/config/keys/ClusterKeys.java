@@ -29,7 +29,7 @@ public final class ClusterKeys {
         Keys<Cluster> atStart = keys.restart(Restart.YES);
         String seed = "a seed is host:port, [v6]:port for IPv6";
         Kind<List<Seed>> seeds = Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed);
-        Kind<IpAddress> advertised = Kind.hostAddress("peers connect to the address of this one");
+        Kind<IpAddress> advertised = Kind.address().unicast(ip -> ip, "peers connect to the address of this one");
         boolean enabled = atStart.key("enabled", "join a cluster").flag(Cluster::enabled);
         Optional<String> id = atStart.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);

@@ -5,7 +5,6 @@ import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
 import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Reader;
 import io.weir.config.schema.Value;
 import io.weir.model.DisjointPorts;
 import io.weir.model.PortRange;
@@ -21,6 +20,7 @@ final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
     static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
+    static final Kind<String> URL_PATH = Kind.text("/\\S*", "a path begins with /");
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
     static final String RANGES_HINT = "write a vector of ports and ranges such as [443 \"10000-10100\"]";
@@ -32,7 +32,8 @@ final class CommonKinds {
     });
 
     /** Parses a vector of ports and port ranges that do not overlap. */
-    static final Kind<List<PortRange>> PORT_RANGES = Kind.atLeastOne(disjointRanges(), RANGES_HINT);
+    static final Kind<List<PortRange>> PORT_RANGES =
+            Kind.nonEmptyVectorOf(PORT_RANGE, RANGES_HINT).withReader(CommonKinds::disjointRanges);
 
     private CommonKinds() {}
 
@@ -60,20 +61,14 @@ final class CommonKinds {
         return range.isOnePort() ? range.first() : range.toString();
     }
 
-    private static Kind<List<PortRange>> disjointRanges() {
-        Reader<List<PortRange>> reader = value -> {
-            DisjointPorts<PortRange> seen = new DisjointPorts<>();
-            return Kind.vectorOf(PORT_RANGE.checked((item, found) -> refuseOverlap(item, found, seen)), RANGES_HINT)
-                    .read(value);
-        };
-        Kind<List<PortRange>> any = Kind.vectorOf(PORT_RANGE, RANGES_HINT);
-        return Kind.of(reader, any::write, any::schema);
-    }
-
-    private static Optional<PortRange> refuseOverlap(Value item, PortRange found, DisjointPorts<PortRange> seen) {
-        Optional<PortRange> other = seen.add(found, found);
-        return other.isPresent()
-                ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")
-                : Optional.of(found);
+    private static Optional<List<PortRange>> disjointRanges(Value value) {
+        DisjointPorts<PortRange> seen = new DisjointPorts<>();
+        Kind<PortRange> disjoint = PORT_RANGE.checked((item, found) -> {
+            Optional<PortRange> other = seen.add(found, found);
+            return other.isPresent()
+                    ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")
+                    : Optional.of(found);
+        });
+        return Kind.nonEmptyVectorOf(disjoint, RANGES_HINT).read(value);
     }
 }

@@ -19,6 +19,7 @@ import io.weir.model.ControlPlane.Metrics;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Declares the keys of the small maps in {@code :settings}, such as {@code :load-balancing}. */
@@ -56,7 +57,7 @@ public final class ControlKeys {
                     keys.key("enabled", "serve Prometheus metrics").flag(Metrics::enabled),
                     keys.key("bind", "listen address").optional(Kind.address(), Metrics::bind),
                     keys.key("port", "TCP port").optional(Kind.PORT, Metrics::port),
-                    keys.key("path", "URL path").optional(Kind.text("/\\S*", "a path begins with /"), Metrics::path))));
+                    keys.key("path", "URL path").optional(CommonKinds.URL_PATH, Metrics::path))));
 
     static final Structure<Bgp> BGP = Structure.of(
             "write a map such as {:enabled true}",
@@ -97,6 +98,9 @@ public final class ControlKeys {
         var key = keys.key("key", "PEM file with the PKCS#8 private key").required(Kind.path(), allowed, Tls::key);
         return certificate.flatMap(cert -> key.map(secret -> new Tls(cert, secret)));
     });
+
+    private static final Kind<String> ORIGIN =
+            Kind.text("(\\*|https?://\\S+)", "write an origin such as \"https://example.com\", or \"*\"");
 
     static final Structure<AdminApi> ADMIN_API =
             Structure.of("write a map such as {:enabled true}", AdminApi.DEFAULT, ControlKeys::adminApi);
@@ -153,8 +157,7 @@ public final class ControlKeys {
         // Changing the address or port needs a restart, because it would disconnect the callers. API keys and
         // certificates can change at any time.
         Keys<AdminApi> listener = keys.restart(Restart.YES);
-        Kind<String> origin =
-                Kind.text("(\\*|https?://\\S+)", "write an origin such as \"https://example.com\", or \"*\"");
+        Kind<List<String>> origins = Kind.vectorOf(ORIGIN, "write a vector of origins");
         int minLength = AdminApi.MIN_KEY_LENGTH;
         AdminApi read = new AdminApi(
                 listener.key("enabled", "serve the admin API and the dashboard").flag(AdminApi::enabled),
@@ -169,10 +172,7 @@ public final class ControlKeys {
                         .maybe(Kind.path(), "none", AdminApi::readOnlyKeyFile),
                 listener.key("tls", "").maybe(TLS, "no TLS", AdminApi::tls),
                 keys.key("allowed-origins", "origins allowed by CORS, such as `[\"https://example.com\"]` or `[\"*\"]`")
-                        .maybe(
-                                Kind.vectorOf(origin, "write a vector of origins"),
-                                "same origin only",
-                                AdminApi::allowedOrigins));
+                        .maybe(origins, "same origin only", AdminApi::allowedOrigins));
         if (keys.has("api-key") && keys.has("api-key-file")) {
             keys.refuse("api-key", "found :api-key-file too; write one of them");
         }

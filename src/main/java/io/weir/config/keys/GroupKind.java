@@ -6,13 +6,12 @@ import io.weir.config.keys.TargetKeys.Member;
 import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Section;
 import io.weir.config.schema.Value;
 import io.weir.config.schema.WrittenList;
 import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
-import io.weir.model.PortRange;
+import io.weir.model.Listen;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import java.util.ArrayList;
@@ -28,25 +27,15 @@ import java.util.function.Function;
 public final class GroupKind implements Kind<Group> {
 
     /** An instance for writing target lists and their JSON schema. Parsing needs an instance for a specific proxy. */
-    public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
+    public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
     private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
 
-    private final Kind<HealthCheck> healthCheck;
-    private final Kind<Integer> port;
-    private final boolean mayOmitPort;
+    private final TargetKeys parser;
 
-    /**
-     * Creates the parser for the target lists of one proxy.
-     *
-     * @param healthDefaults the default values for a target's {@code :health-check}
-     * @param listener the proxy's listening ports if it has several, otherwise empty. With several listening ports, a
-     *     target may omit its own port
-     */
-    public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
-        this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
-        this.port = TargetKeys.portUnder(listener);
-        this.mayOmitPort = !listener.isEmpty();
+    /** Creates the parser for the target lists of one proxy. {@code listen} is empty if the listener is unknown. */
+    public GroupKind(HealthCheck healthDefaults, Optional<Listen> listen) {
+        this.parser = new TargetKeys(healthDefaults, listen);
     }
 
     @Override
@@ -89,10 +78,10 @@ public final class GroupKind implements Kind<Group> {
     private Optional<Group> build(List<Value> values) {
         List<Draft> drafts = new ArrayList<>();
         for (Value value : values) {
-            Optional<Section> section =
-                    TargetKeys.expanded(value).flatMap(map -> Section.open(map, TargetKeys.ALLOWED));
-            if (section.isPresent()) {
-                drafts.add(TargetKeys.read(Keys.of(section.get(), Optional.empty()), healthCheck, port, mayOmitPort));
+            Optional<Keys<Member>> keys =
+                    TargetKeys.expanded(value).flatMap(map -> Keys.open(map, TargetKeys.ALLOWED, Optional.empty()));
+            if (keys.isPresent()) {
+                drafts.add(parser.read(keys.get()));
             }
         }
         if (drafts.size() > 1) {

@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
 public final class HealthCheckKeys {
 
     private static final Kind<HealthCheck.Type> TYPE = Kind.oneOf(HealthCheck.Type.class);
-    private static final Kind<String> PATH = Kind.text("/\\S*", "a path begins with /");
 
     private static final Pattern RANGE = Pattern.compile("[1-5][0-9]{2}-[1-5][0-9]{2}");
     private static final int SHORTEST_RANGE = 20;
@@ -35,7 +34,7 @@ public final class HealthCheckKeys {
         Kind<String> host = Kind.parsed(HostName::requireHeader, "write the Host header as a string");
         HealthCheck check = new HealthCheck(
                 keys.key("type", "type of check").optional(TYPE, HealthCheck::type),
-                keys.key("path", "HTTP request path").optional(PATH, HealthCheck::path),
+                keys.key("path", "HTTP request path").optional(CommonKinds.URL_PATH, HealthCheck::path),
                 keys.key("interval-ms", "time between checks").optional(interval, HealthCheck::interval),
                 keys.key("timeout-ms", "timeout of one check; it may exceed the interval")
                         .optional(timeout, HealthCheck::timeout),
@@ -67,7 +66,6 @@ public final class HealthCheckKeys {
     }
 
     private static Kind<List<Integer>> codes() {
-        String allowed = "write a vector of HTTP codes, at least one";
         Kind<Integer> code = Kind.whole("HTTP codes are", 100, 599);
         Kind<List<Integer>> range = Kind.of(
                 value -> value.edn() instanceof Edn.Text(String text, int _) && text.contains("-")
@@ -75,7 +73,7 @@ public final class HealthCheckKeys {
                         : code.read(value).map(List::of),
                 codes -> codes.size() == 1 ? codes.getFirst() : codes.getFirst() + "-" + codes.getLast(),
                 () -> Map.of("oneOf", List.of(code.schema(), JsonSchema.type("string", "pattern", "^" + RANGE + "$"))));
-        return Kind.atLeastOne(Kind.vectorOf(range, allowed), allowed)
+        return Kind.nonEmptyVectorOf(range, "write a vector of HTTP codes, at least one")
                 .as(ranges -> ranges.stream().flatMap(List::stream).toList(), HealthCheckKeys::ranges);
     }
 

@@ -5,7 +5,6 @@ import io.weir.config.schema.Keys;
 import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
-import io.weir.config.schema.Value;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.PortRange;
@@ -30,7 +29,12 @@ public final class ListenKeys {
             INTERFACES_HINT);
 
     static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, INTERFACES_HINT);
-    private static final Kind<IpAddress> VIP = Kind.address().checked(ListenKeys::refuseNoHost);
+    private static final Kind<IpAddress> VIP = Kind.address()
+            .refusing(
+                    IpAddress::isUnspecified,
+                    vip -> vip + " is the wildcard address; write :address :local for those of this host")
+            .refusing(IpAddress::isMulticast, vip -> vip + " is a multicast address; a VIP is the address of one host")
+            .unicast(vip -> vip, "a VIP is the address of one host");
     private static final String ADDRESSES_HINT = "write a vector of addresses, at least one";
 
     private static final Kind<List<IpAddress>> ADDRESSES =
@@ -129,17 +133,5 @@ public final class ListenKeys {
             return keys.refuse("port", "is missing; ports are 1-65535");
         }
         return one.map(List::of).or(() -> several);
-    }
-
-    private static Optional<IpAddress> refuseNoHost(Value value, IpAddress address) {
-        if (address.isUnspecified()) {
-            return value.refuse(address + " is the wildcard address; write :address :local for those of this host");
-        }
-        if (address.isMulticast()) {
-            return value.refuse(address + " is a multicast address; a VIP is the address of one host");
-        }
-        return Kind.isOfOneHost(address)
-                ? Optional.of(address)
-                : value.refuse(address + " is not a host address; a VIP is the address of one host");
     }
 }

@@ -10,7 +10,6 @@ import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Mode;
-import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -31,10 +30,15 @@ public final class ProxyKeys {
     private static final Kind<WhenNoTarget> WHEN_NO_TARGET = Kind.oneOf(WhenNoTarget.class);
     private static final Kind<ProxyProtocol> PROXY_PROTOCOL = Kind.oneOf(ProxyProtocol.class);
 
-    private static final String ADDRESSES_HINT = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
+    private static final Kind<List<IpAddress>> LISTED_SOURCES = Kind.nonEmptyVectorOf(
+            Kind.address().unicast(ip -> ip, "write an address that the targets reach this host by"),
+            "write :auto, or a vector of addresses such as [\"10.0.0.81\"]");
 
     /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
-    static final Kind<List<IpAddress>> SOURCE_ADDRESSES = sourceAddresses();
+    static final Kind<List<IpAddress>> SOURCE_ADDRESSES = Kind.orAuto(LISTED_SOURCES)
+            .as(some -> some.orElse(List.of()), CommonKinds::nonEmpty)
+            .checked((value, addresses) -> value.attempt(
+                    () -> Settings.DEFAULT.withSourceAddresses(addresses).sourceAddresses()));
 
     public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
 
@@ -44,7 +48,7 @@ public final class ProxyKeys {
 
     private ProxyKeys(Settings settings) {
         healthDefaults = settings.control().health().defaults();
-        targets = new Targets(healthDefaults, List.of());
+        targets = new Targets(new GroupKind(healthDefaults, Optional.empty()));
         circuitBreaker = ControlKeys.CIRCUIT_BREAKER.over(
                 settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT));
     }
@@ -55,9 +59,8 @@ public final class ProxyKeys {
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        /** See {@link GroupKind#GroupKind} for the parameters. */
-        Targets(HealthCheck healthDefaults, List<PortRange> listener) {
-            group = new GroupKind(healthDefaults, listener);
+        Targets(GroupKind group) {
+            this.group = group;
             sourceRoutes =
                     Kind.vectorOf(RouteKeys.ofSources(group), "write a vector of {:source \"10.0.0.0/8\" :target {…}}");
             sniRoutes = Kind.vectorOf(
@@ -71,9 +74,9 @@ public final class ProxyKeys {
     }
 
     private Targets targets(Optional<Listen> listen, Optional<HealthCheck> check) {
-        List<PortRange> ports =
-                listen.filter(Listen::hasPorts).map(Listen::ports).orElse(List.of());
-        return ports.isEmpty() && check.isEmpty() ? targets : new Targets(check.orElse(healthDefaults), ports);
+        boolean needsOwnReaders =
+                check.isPresent() || listen.filter(Listen::hasPorts).isPresent();
+        return needsOwnReaders ? new Targets(new GroupKind(check.orElse(healthDefaults), listen)) : targets;
     }
 
     private Optional<Proxy> read(Keys<Proxy> keys) {
@@ -209,14 +212,5 @@ public final class ProxyKeys {
                     + proxy.listen().address().orElseThrow();
             keys.refuse("source-addresses", problem + ": write one that has, or :auto");
         }
-    }
-
-    private static Kind<List<IpAddress>> sourceAddresses() {
-        Kind<Optional<List<IpAddress>>> listed = Kind.orAuto(Kind.atLeastOne(
-                Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), ADDRESSES_HINT),
-                ADDRESSES_HINT));
-        return listed.as(some -> some.orElse(List.of()), CommonKinds::nonEmpty)
-                .checked((value, addresses) -> value.attempt(
-                        () -> Settings.DEFAULT.withSourceAddresses(addresses).sourceAddresses()));
     }
 }

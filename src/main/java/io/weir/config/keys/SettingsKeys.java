@@ -25,9 +25,7 @@ public final class SettingsKeys {
             "write the absolute path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
 
     private static final Kind<List<String>> PROGRAM = Kind.vectorOf(Kind.text("[^\\x00]*", PROGRAM_HINT), PROGRAM_HINT)
-            .checked((value, words) -> !words.isEmpty() && words.getFirst().startsWith("/")
-                    ? Optional.of(words)
-                    : value.refuse(PROGRAM_HINT));
+            .refusing(words -> words.isEmpty() || !words.getFirst().startsWith("/"), _ -> PROGRAM_HINT);
     private static final Kind<Map<String, List<String>>> COMMANDS =
             Kind.mapOf(PROGRAM, "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
 

@@ -12,6 +12,7 @@ import io.weir.model.AdvisingException;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
+import io.weir.model.Listen;
 import io.weir.model.PortRange;
 import io.weir.model.Settings;
 import io.weir.model.Target;
@@ -26,7 +27,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Declares the configuration keys of a target. {@link GroupKind} parses them with the defaults of the proxy. */
+/** Declares the configuration keys of a target. An instance parses the targets of one proxy. */
 public final class TargetKeys {
 
     static final String ALLOWED =
@@ -36,7 +37,7 @@ public final class TargetKeys {
 
     private static final String DNS_REFRESH_TEXT = Long.toString(DNS_REFRESH.toSeconds());
     private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, Target.MAX_WEIGHT);
-    private static final int EQUAL_WEIGHT = 100;
+    public static final int DEFAULT_WEIGHT = 100;
 
     private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS);
 
@@ -52,7 +53,7 @@ public final class TargetKeys {
     /** Parses a target's address into an endpoint with a dummy port. The real port comes from {@code :port}. */
     private static final Kind<Endpoint> ADDRESS = Kind.parsed(
                     TargetKeys::address, Endpoint::scopedAddress, "write an IPv4 or IPv6 address as a string")
-            .checked(TargetKeys::refuseNoHost);
+            .unicast(Endpoint::address, "a target is one host");
 
     private static final Kind<TargetSource> SRV = Kind.parsed(
             name -> TargetSource.srv(HostName.parse(name)),
@@ -71,12 +72,22 @@ public final class TargetKeys {
     /** For writing targets and their JSON schema. Parse with {@link #read}, which applies the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
-                    keys -> read(keys, HealthCheckKeys.STRUCTURE, Kind.PORT, false)
+                    keys -> new TargetKeys(HealthCheck.DEFAULT, Optional.empty())
+                            .read(keys)
                             .member())
-            .first("ip", "host", "srv", "file")
+            .first(DESTINATION_KEYS)
             .named("Target", schemaRules());
 
-    private TargetKeys() {}
+    private final Kind<HealthCheck> healthCheck;
+    private final Kind<Integer> ports = Kind.PORT.withReader(this::portOrSame);
+
+    /** The proxy's ports if it listens on several, otherwise empty. With several, a target may omit its own port. */
+    private final List<PortRange> listenerPorts;
+
+    TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {
+        this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
+        this.listenerPorts = listen.filter(Listen::hasPorts).map(Listen::ports).orElse(List.of());
+    }
 
     private static Map<String, Object> schemaRules() {
         Map<String, Object> rules = JsonSchema.exactlyOneOf(DESTINATION_KEYS);
@@ -122,11 +133,9 @@ public final class TargetKeys {
         return Optional.of(value.with(new Edn.Table(entries, line)));
     }
 
-    /** Parses one target. {@code mayOmitPort} is true if the proxy listens on several ports. */
-    static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, Kind<Integer> ports, boolean mayOmitPort) {
+    Draft read(Keys<Member> member) {
         Keys<Target> keys = member.part(Member::target);
-        Optional<Integer> port = port(keys, ports, mayOmitPort);
-        Optional<Destination> destination = destination(keys, port);
+        Optional<Destination> destination = destination(keys, port(keys));
         Optional<Integer> weight = keys.key(
                         "weight", "relative share of new connections; set it on all targets of a group or on none")
                 .maybe(WEIGHT, "equal shares", target -> Optional.of(target.weight()));
@@ -143,7 +152,7 @@ public final class TargetKeys {
         if (destination.isEmpty() || (keys.has("weight") && weight.isEmpty())) {
             return new Draft(member, destination, options, Optional.empty());
         }
-        Target parsed = new Target(destination.get(), weight.orElse(EQUAL_WEIGHT), check);
+        Target parsed = new Target(destination.get(), weight.orElse(DEFAULT_WEIGHT), check);
         return new Draft(member, destination, options, Optional.of(new Member(parsed, options, isOptional)));
     }
 
@@ -157,13 +166,8 @@ public final class TargetKeys {
                         .omitDefault(CONNECTIONS, 0, "no limit", TargetOptions::maxConnections));
     }
 
-    /** Returns the parser of a target's port. {@code listener} holds the proxy's ports if it listens on several. */
-    static Kind<Integer> portUnder(List<PortRange> listener) {
-        return Kind.of(value -> portOrSame(value, listener), Kind.PORT::write, Kind.PORT::schema);
-    }
-
     /** Reads the port. 0 means the port that the client connected to. */
-    private static Optional<Integer> port(Keys<Target> keys, Kind<Integer> ports, boolean mayOmitPort) {
+    private Optional<Integer> port(Keys<Target> keys) {
         Optional<Integer> port = keys.key("port", "the server's TCP or UDP port")
                 .maybe(
                         ports,
@@ -177,19 +181,19 @@ public final class TargetKeys {
         if (keys.has("port")) {
             return port;
         }
-        return mayOmitPort ? Optional.of(0) : keys.refuse("port", "is missing; ports are 1-65535");
+        return listenerPorts.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
     /**
      * Reads a target's :port, which is normally a single port. A port range is accepted only if the proxy listens on
      * exactly that range. The result is then 0, which means that the client's destination port is kept.
      */
-    private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
+    private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {
             return Kind.PORT.read(value);
         }
         Optional<PortRange> range = CommonKinds.PORT_RANGE.read(value);
-        if (range.isPresent() && !List.of(range.get()).equals(listener)) {
+        if (range.isPresent() && !List.of(range.get()).equals(listenerPorts)) {
             return value.refuse("found " + range.get() + "; a target has one port, or none, and then gets the port"
                     + " that the client asked for: leave :port out, and give the range to :listen");
         }
@@ -260,11 +264,5 @@ public final class TargetKeys {
 
     private static Optional<Destination.Named> named(Target target) {
         return target.destination() instanceof Destination.Named named ? Optional.of(named) : Optional.empty();
-    }
-
-    public static Optional<Endpoint> refuseNoHost(Value value, Endpoint found) {
-        return Kind.isOfOneHost(found.address())
-                ? Optional.of(found)
-                : value.refuse(found.address() + " is not a host address; a target is one host");
     }
 }

@@ -1,8 +1,16 @@
 package io.weir.config.schema;
 
+import io.weir.config.edn.ConfigFinding;
+import io.weir.config.edn.ConfigFindings;
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Excerpt;
+import io.weir.config.edn.Lines;
 import io.weir.config.schema.Key.Restart;
+import io.weir.model.Spelling;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,6 +22,32 @@ import org.jspecify.annotations.Nullable;
  * are all derived from that declaration.
  */
 public final class Keys<R> {
+
+    /** The map that is being read. The copies that {@link #part} and {@link #restart} return share it. */
+    private static final class Section {
+        final Value whole;
+        final Map<String, Value> entries = new LinkedHashMap<>();
+        final List<String> known = new ArrayList<>(16); // a target has twelve keys
+        boolean isClosed;
+
+        Section(Value whole) {
+            this.whole = whole;
+        }
+
+        void add(Edn.Entry entry) {
+            if (!(entry.key() instanceof Edn.Word key)) {
+                String found = whole.description(entry.key());
+                whole.with(entry.key()).refuse("found " + found + " as a key; keys are keywords such as :port");
+                return;
+            }
+            Value value = whole.at(key.name(), entry.value());
+            Value earlier = entries.putIfAbsent(key.name(), value);
+            if (earlier != null) {
+                value.with(key)
+                        .refuse("the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.place());
+            }
+        }
+    }
 
     private final Section section;
     private final Optional<R> defaults;
@@ -29,15 +63,23 @@ public final class Keys<R> {
         this.declared = declared;
     }
 
-    /** Creates an instance that reads from {@code section}, and takes missing values from {@code defaults}. */
-    public static <R> Keys<R> of(Section section, Optional<R> defaults) {
-        return new Keys<>(section, defaults, Restart.NO, null);
+    /** Starts reading a map. If the value is not a map, reports an error and returns empty. */
+    public static <R> Optional<Keys<R>> open(Value value, String allowed, Optional<R> defaults) {
+        if (!(value.edn() instanceof Edn.Table table)) {
+            return value.refuseFor(allowed);
+        }
+        Section section = new Section(value);
+        for (Edn.Entry entry : table.entries()) {
+            section.add(entry);
+        }
+        return Optional.of(new Keys<>(section, defaults, Restart.NO, null));
     }
 
     /** Lists the keys that a parsing function declares. It finds them by running the function on an empty map. */
     static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> record, Optional<R> defaults) {
         List<Key<R, ?>> keys = new ArrayList<>();
-        var _ = record.apply(new Keys<>(Section.empty(), defaults, Restart.NO, keys::add));
+        Section empty = new Section(new Value(Lines.NONE.document(), "", new ConfigFindings(Lines.NONE)));
+        var _ = record.apply(new Keys<>(empty, defaults, Restart.NO, keys::add));
         return List.copyOf(keys);
     }
 
@@ -64,7 +106,19 @@ public final class Keys<R> {
 
     /** Whether the map has the key, even with an invalid value. */
     public boolean has(String name) {
-        return section.has(name);
+        return written(name).isPresent();
+    }
+
+    private Optional<Value> written(String name) {
+        Value value = section.entries.get(name);
+        return value == null || value.edn() instanceof Edn.Nil ? Optional.empty() : Optional.of(value);
+    }
+
+    /** Reads a key without declaring it. A nil value counts as missing. */
+    public <T> Optional<T> read(String name, Reader<T> reader) {
+        section.known.add(name);
+        Optional<Value> value = written(name);
+        return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
     /**
@@ -74,7 +128,11 @@ public final class Keys<R> {
      * @return whether the key was skipped; always false while the declarations are being collected
      */
     public boolean skipIfMissing(String name) {
-        return declared == null && section.skipIfMissing(name);
+        if (declared != null || has(name)) {
+            return false;
+        }
+        section.known.add(name);
+        return true;
     }
 
     public String place() {
@@ -88,12 +146,23 @@ public final class Keys<R> {
 
     /** Reports an error at the key's position in the file, or at the enclosing map if the key is missing. */
     public <T> Optional<T> refuse(String name, String message) {
-        return section.refuse(name, message);
+        Value whole = section.whole;
+        return written(name).orElseGet(() -> whole.at(name, whole.edn())).refuse(message);
     }
 
-    /** Reports each unknown key. Call this before checking for conflicts, so that unknown keys are listed first. */
+    /** Reports each unknown key once. Call this before checking for conflicts, so that unknown keys come first. */
     public void close() {
-        section.close();
+        for (Map.Entry<String, Value> entry : section.entries.entrySet()) {
+            String key = entry.getKey();
+            if (!section.isClosed && !section.known.contains(key)) {
+                Value value = entry.getValue();
+                String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, section.known);
+                String message = "unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest;
+                int line = value.edn().line();
+                value.findings().add(new ConfigFinding(value.path(), line, message, ConfigFinding.Type.UNKNOWN_KEY));
+            }
+        }
+        section.isClosed = true;
     }
 
     /** Declares and reads one key. Each method takes a getter, {@code value}, for writing the key back out. */
@@ -125,13 +194,13 @@ public final class Keys<R> {
 
         public <T> T optional(Kind<T> kind, T fallback, Function<R, T> value) {
             declare(kind, Optional.of(fallback), "", always(value));
-            return section.maybe(name, kind).orElse(fallback);
+            return read(name, kind).orElse(fallback);
         }
 
         /** Reads a key that may be missing or nil. The manual shows {@code otherwise} as the key's default. */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
-            return section.maybe(name, kind);
+            return read(name, kind);
         }
 
         /** Reads a key with a default. The configuration writer omits the key if its value is the default. */
@@ -139,7 +208,7 @@ public final class Keys<R> {
             if (declared != null) {
                 declare(kind, Optional.empty(), otherwise, value.andThen(found -> unlessEqual(found, fallback)));
             }
-            return section.maybe(name, kind).orElse(fallback);
+            return read(name, kind).orElse(fallback);
         }
 
         private static <T> Optional<T> unlessEqual(T value, T fallback) {
@@ -156,12 +225,14 @@ public final class Keys<R> {
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));
-            return section.inherited(name, kind, value.apply(defaults.orElseThrow()));
+            Optional<T> own = read(name, kind);
+            return section.entries.containsKey(name) ? own : value.apply(defaults.orElseThrow());
         }
 
         public <T> Optional<T> required(Kind<T> kind, String allowed, Function<R, T> value) {
             declare(kind, Optional.empty(), "", always(value));
-            return section.required(name, kind, allowed);
+            Optional<T> found = read(name, kind);
+            return has(name) ? found : refuse(name, "is missing; " + allowed);
         }
     }
 }

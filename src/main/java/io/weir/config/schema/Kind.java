@@ -57,10 +57,19 @@ public interface Kind<T> extends Reader<T> {
 
     /** Adds a validation rule to this value type. The rule must either report an error or return the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
-        Reader<T> reader = value -> {
+        return withReader(value -> {
             Optional<T> found = read(value);
             return found.isEmpty() ? found : rule.apply(value, found.get());
-        };
+        });
+    }
+
+    /** Refuses each value that {@code isInvalid} matches, with the error that {@code message} returns for it. */
+    default Kind<T> refusing(Predicate<T> isInvalid, Function<T, String> message) {
+        return checked(
+                (value, found) -> isInvalid.test(found) ? value.refuse(message.apply(found)) : Optional.of(found));
+    }
+
+    default Kind<T> withReader(Reader<T> reader) {
         return of(reader, this::write, this::schema);
     }
 
@@ -194,12 +203,11 @@ public interface Kind<T> extends Reader<T> {
                 "write an IPv4 or IPv6 address as a string");
     }
 
-    /** Accepts a unicast IP address. For any other address, the error message ends with the hint {@code what}. */
-    static Kind<IpAddress> hostAddress(String what) {
-        return address()
-                .checked((value, address) -> isOfOneHost(address)
-                        ? Optional.of(address)
-                        : value.refuse(address + " is not a host address; " + what));
+    /** Refuses values whose address is not unicast. The error message ends with {@code hint}. */
+    default Kind<T> unicast(Function<T, IpAddress> address, String hint) {
+        return refusing(
+                found -> !isOfOneHost(address.apply(found)),
+                found -> address.apply(found) + " is not a host address; " + hint);
     }
 
     static boolean isOfOneHost(IpAddress address) {
@@ -292,21 +300,22 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
-        Reader<List<T>> reader = value -> {
+        return vectorOf(kind, allowed).withReader(value -> {
             Set<T> seen = new HashSet<>();
             Reader<T> once = item -> {
                 Optional<T> found = kind.read(item);
                 return found.isEmpty() || seen.add(found.get()) ? found : item.refuse("is there twice; once is enough");
             };
             return readItems(value, once, allowed);
-        };
-        Kind<List<T>> any = vectorOf(kind, allowed);
-        return of(reader, any::write, any::schema);
+        });
+    }
+
+    static <T> Kind<List<T>> nonEmptyVectorOf(Kind<T> kind, String allowed) {
+        return atLeastOne(vectorOf(kind, allowed), allowed);
     }
 
     static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
-        Kind<List<T>> some = kind.checked((value, found) ->
-                found.isEmpty() ? value.refuse("found an empty vector; " + allowed) : Optional.of(found));
+        Kind<List<T>> some = kind.refusing(List::isEmpty, _ -> "found an empty vector; " + allowed);
         return of(some, some::write, () -> {
             Map<String, Object> schema = kind.schema();
             schema.put("minItems", 1);

@@ -48,9 +48,9 @@ public record Structure<R>(
     }
 
     /** Returns a copy in which these keys come first when the configuration is written. */
-    public Structure<R> first(String... names) {
+    public Structure<R> first(List<String> names) {
         List<Key<R, ?>> sorted = new ArrayList<>(keys);
-        sorted.sort(Comparator.comparing(key -> !List.of(names).contains(key.name())));
+        sorted.sort(Comparator.comparing(key -> !names.contains(key.name())));
         return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
     }
 
@@ -65,12 +65,9 @@ public record Structure<R>(
 
     @Override
     public Optional<R> read(Value value) {
-        Optional<Section> section = Section.open(value, allowed);
-        if (section.isEmpty()) {
-            return Optional.empty();
-        }
-        Optional<R> read = record.apply(Keys.of(section.get(), defaults));
-        section.get().close();
+        Optional<Keys<R>> map = Keys.open(value, allowed, defaults);
+        Optional<R> read = map.flatMap(record);
+        map.ifPresent(Keys::close);
         return read;
     }
 

@@ -38,7 +38,7 @@ public final class Value {
         return edn;
     }
 
-    public ConfigFindings findings() {
+    ConfigFindings findings() {
         return findings;
     }
 
