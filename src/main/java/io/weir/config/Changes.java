@@ -6,10 +6,10 @@ import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
 import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Structure;
-import io.weir.config.schema.WrittenList;
 import io.weir.model.Change;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
 import java.util.ArrayList;
@@ -148,7 +148,7 @@ public final class Changes {
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {
-            if (!WrittenList.haveSameItem(maps, other, i)) {
+            if (!MappedList.haveSameItem(maps, other, i)) {
                 Map<?, ?> item = (Map<?, ?>) maps.get(i);
                 named.putIfAbsent(name(item), item);
             }

@@ -20,6 +20,18 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
+    /**
+     * Whether both lists compute their element at this index from equal sources, with the same instance of {@code
+     * view}. This computes no element, so a comparison can skip unchanged ones. False means that they may differ.
+     */
+    public static boolean haveSameItem(List<?> one, List<?> other, int index) {
+        return one instanceof MappedList<?, ?> first
+                && other instanceof MappedList<?, ?> second
+                && first.view == second.view
+                && index < Math.min(first.size(), second.size())
+                && first.sources.get(index).equals(second.sources.get(index));
+    }
+
     @Override
     public T get(int index) {
         return view.apply(sources.get(index));

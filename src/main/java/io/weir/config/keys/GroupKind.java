@@ -7,11 +7,11 @@ import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Value;
-import io.weir.config.schema.WrittenList;
 import io.weir.model.Destination;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
+import io.weir.model.MappedList;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ public final class GroupKind implements Kind<Group> {
             boolean isOptional = !optional.isEmpty() && optional.contains(target.destination());
             members.add(new Member(target, group.options(target), isOptional));
         }
-        return new WrittenList<>(members, WRITER);
+        return MappedList.of(members, WRITER);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.weir.config.edn.Excerpt;
 import io.weir.model.AdminApi;
 import io.weir.model.AdvisingException;
 import io.weir.model.IpAddress;
+import io.weir.model.MappedList;
 import io.weir.model.Plural;
 import io.weir.model.PortRange;
 import java.nio.file.InvalidPathException;
@@ -235,10 +236,10 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        Function<T, Object> writer = kind::write; // one instance, see WrittenList
+        Function<T, Object> writer = kind::write; // one instance, see MappedList.haveSameItem
         return of(
                 value -> readItems(value, kind, allowed),
-                items -> new WrittenList<>(items, writer),
+                items -> MappedList.of(items, writer),
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
 

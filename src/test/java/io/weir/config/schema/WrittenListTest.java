@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.config.keys.GroupKind;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.MappedList;
 import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import java.util.List;
@@ -25,10 +26,10 @@ class WrittenListTest {
     void items_are_the_same_if_their_index_value_and_writer_are_the_same() {
         List<?> ports = written(PORTS, 80, 443);
 
-        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();
-        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80, 8443), 1)).isFalse();
-        assertThat(WrittenList.haveSameItem(ports, written(PORTS, 80), 1)).isFalse();
-        assertThat(WrittenList.haveSameItem(ports, new WrittenList<>(List.of(80), port -> -port), 0))
+        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();
+        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 1)).isFalse();
+        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80), 1)).isFalse();
+        assertThat(MappedList.haveSameItem(ports, MappedList.of(List.of(80), port -> -port), 0))
                 .isFalse();
     }
 
@@ -41,7 +42,7 @@ class WrittenListTest {
         List<?> before = GroupKind.ANY.write(new Group(targets));
         List<?> after = GroupKind.ANY.write(new Group(targets, Map.of(second.destination(), backup)));
 
-        assertThat(WrittenList.haveSameItem(before, after, 0)).isTrue();
-        assertThat(WrittenList.haveSameItem(before, after, 1)).isFalse();
+        assertThat(MappedList.haveSameItem(before, after, 0)).isTrue();
+        assertThat(MappedList.haveSameItem(before, after, 1)).isFalse();
     }
 }
