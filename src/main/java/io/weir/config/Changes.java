@@ -1,6 +1,5 @@
 package io.weir.config;
 
-import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
@@ -11,6 +10,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
+import io.weir.model.Settings;
 import io.weir.model.TargetSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +45,7 @@ public final class Changes {
     private static Map<String, Restart> restarts(String path, Structure<?> structure) {
         Map<String, Restart> found = new HashMap<>();
         for (Key<?, ?> key : structure.keys()) {
-            String place = Paths.key(path, key.name());
+            String place = path + "." + key.name();
             found.put(place, key.restart());
             if (key.kind() instanceof Structure<?> below) {
                 found.putAll(restarts(place, below));
@@ -67,6 +67,10 @@ public final class Changes {
                 SettingsKeys.STRUCTURE.write(before.settings()),
                 SettingsKeys.STRUCTURE.write(after.settings()));
         return List.copyOf(changes.found);
+    }
+
+    public static List<Change> between(Settings before, Settings after) {
+        return between(new Desired(List.of(), before), new Desired(List.of(), after));
     }
 
     /** Compares two sets of configuration fragments. Each map is keyed by the fragment's path in the configuration. */
@@ -105,7 +109,7 @@ public final class Changes {
             compareItems(path, earlier, later);
         } else if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             for (String key : allKeys(current, old)) {
-                compare(Paths.key(path, key), old.get(key), current.get(key));
+                compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
             // Report each SNI route separately, because the whole list would be too long to print. An added or removed

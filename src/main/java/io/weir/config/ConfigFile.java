@@ -5,7 +5,6 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.Paths;
 import io.weir.config.edn.SyntaxHints;
 import io.weir.config.keys.ListenKeys;
 import io.weir.config.keys.PrefixFiles;
@@ -263,18 +262,18 @@ public final class ConfigFile {
             if (proxy.hosts().findAny().isEmpty()) {
                 continue;
             }
-            String path = Paths.item("proxies", i);
-            addHosts(Paths.key(path, "default-target"), proxy.defaultGroup(), hosts);
+            String path = "proxies[" + i + "]";
+            addHosts(path + ".default-target", proxy.defaultGroup(), hosts);
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 SourceRoute route = proxy.sourceRoutes().get(j);
-                String place = Paths.item(Paths.key(path, "source-routes"), j);
-                addHosts(Paths.key(place, "targets"), route.group(), hosts);
+                String place = path + ".source-routes[" + j + "]";
+                addHosts(place + ".targets", route.group(), hosts);
                 if (route.source() instanceof SourceRoute.Source.Host host) {
-                    hosts.put(Paths.key(place, "source"), host.name());
+                    hosts.put(place + ".source", host.name());
                 }
             }
             for (int j = 0; j < proxy.sniRoutes().size(); j++) {
-                String place = Paths.item(Paths.key(path, "sni-routes"), j);
+                String place = path + ".sni-routes[" + j + "]";
                 addHosts(lines.groupOf(place), proxy.sniRoutes().get(j).group(), hosts);
             }
         }
@@ -287,7 +286,7 @@ public final class ConfigFile {
                 String key = TargetSource.of(named)
                         .map(source -> source.kind().key())
                         .orElse("host");
-                hosts.put(Paths.key(Paths.item(path, i), key), named.host());
+                hosts.put(path + "[" + i + "]." + key, named.host());
             }
         }
     }

@@ -88,7 +88,11 @@ public final class ConfigParts {
     static Edn edn(@Nullable Object tree) {
         return switch (tree) {
             case null -> new Edn.Nil(Edn.NO_LINE);
-            case Map<?, ?> map -> new Edn.Table(entries(map), Edn.NO_LINE);
+            case Map<?, ?> map -> {
+                List<Edn.Entry> entries = new ArrayList<>();
+                map.forEach((key, value) -> entries.add(new Edn.Entry(String.valueOf(key), edn(value))));
+                yield new Edn.Table(entries, Edn.NO_LINE);
+            }
             case List<?> list ->
                 new Edn.Vector(list.stream().map(ConfigParts::edn).toList(), Edn.NO_LINE);
             case String text -> new Edn.Text(text, Edn.NO_LINE);
@@ -100,12 +104,5 @@ public final class ConfigParts {
             case Number number -> new Edn.Foreign("the number " + Excerpt.of(number.toString()), Edn.NO_LINE);
             default -> throw new IllegalArgumentException("no plain value: " + tree.getClass());
         };
-    }
-
-    private static List<Edn.Entry> entries(Map<?, ?> map) {
-        List<Edn.Entry> entries = new ArrayList<>();
-        map.forEach(
-                (key, value) -> entries.add(new Edn.Entry(new Edn.Word(String.valueOf(key), Edn.NO_LINE), edn(value))));
-        return entries;
     }
 }

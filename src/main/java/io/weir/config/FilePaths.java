@@ -1,6 +1,5 @@
 package io.weir.config;
 
-import io.weir.config.edn.Paths;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
 import io.weir.config.schema.Structure;
@@ -73,7 +72,7 @@ public final class FilePaths {
     }
 
     private static <R> void collect(String place, Structure<R> structure, R record, Map<String, Path> found) {
-        structure.keys().forEach(key -> collect(Paths.key(place, key.name()), key, record, found));
+        structure.keys().forEach(key -> collect(place + "." + key.name(), key, record, found));
     }
 
     private static <R, T> void collect(String place, Key<R, T> key, R record, Map<String, Path> found) {

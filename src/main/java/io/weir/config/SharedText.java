@@ -9,6 +9,7 @@ import io.weir.config.edn.Span;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Keyword;
+import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Heap;
@@ -105,7 +106,13 @@ public final class SharedText {
         Set<String> supplied = Stream.concat(stored.keySet().stream(), known.keySet().stream())
                 .map(Path::toString)
                 .collect(Collectors.toSet());
-        refuseForeignFiles(document, lists, supplied, findings);
+        document.forEachTable(table -> {
+            if (table.find("file").orElse(table) instanceof Edn.Text(String file, int line)
+                    && !supplied.contains(file)
+                    && !mayName(file, lists)) {
+                findings.add("", line, onlyIn(lists));
+            }
+        });
         ConfigException.throwIfAny(name, findings.errors());
         ConfigFile file = PrefixFiles.from(
                 path -> content(path, stored, known), () -> ConfigFile.read(withLocalSettings(document, own), name));
@@ -162,12 +169,13 @@ public final class SharedText {
     /** Returns an error for each node-local setting that differs between {@code own} and {@code wanted}. */
     public static Map<String, String> ownChanges(Settings own, Settings wanted) {
         Map<String, String> errors = new LinkedHashMap<>();
-        Changes.between(new Desired(List.of(), own), new Desired(List.of(), wanted)).stream()
-                .filter(change -> !isCommon(change.path().split("\\.", 3)[1]))
-                .forEach(
-                        change -> errors.put(
-                                change.path(),
-                                "is a per-node setting, not part of a revision: change it in the node's file and run 'weir reload', and leave it out here"));
+        for (Change change : Changes.between(own, wanted)) {
+            if (!isCommon(change.path().split("\\.", 3)[1])) {
+                errors.put(
+                        change.path(),
+                        "is a per-node setting, not part of a revision: change it in the node's file and run 'weir reload', and leave it out here");
+            }
+        }
         return errors;
     }
 
@@ -182,22 +190,8 @@ public final class SharedText {
         settings.addAll(((Edn.Table) EdnReader.read(ownText, Heap.MAX_VALUES)).entries());
         List<Edn.Entry> entries = new ArrayList<>(document.entries());
         document.find(SETTINGS).ifPresent(value -> entries.removeIf(entry -> entry.value() == value));
-        entries.add(new Edn.Entry(new Edn.Word(SETTINGS, written.line()), new Edn.Table(settings, written.line())));
+        entries.add(new Edn.Entry(SETTINGS, new Edn.Table(settings, written.line())));
         return new Edn.Table(entries, document.line());
-    }
-
-    private static void refuseForeignFiles(
-            Edn value, Optional<Path> lists, Set<String> supplied, ConfigFindings findings) {
-        if (value instanceof Edn.Vector vector) {
-            vector.items().forEach(item -> refuseForeignFiles(item, lists, supplied, findings));
-        } else if (value instanceof Edn.Table table) {
-            table.entries().forEach(entry -> refuseForeignFiles(entry.value(), lists, supplied, findings));
-            if (table.find("file").orElse(table) instanceof Edn.Text(String file, int line)
-                    && !supplied.contains(file)
-                    && !mayName(file, lists)) {
-                findings.add("", line, onlyIn(lists));
-            }
-        }
     }
 
     /** Whether two configurations have the same proxies and cluster-wide settings. */

@@ -20,8 +20,10 @@ import java.util.Base64;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -109,25 +111,18 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     /** Returns the :allow and :deny files that a valid configuration text names, but does not embed. */
     public static List<Path> missingIn(String text, String name) {
         Map<Path, StoredList> embedded = in(text, name);
-        return listFiles(ConfigFile.document(strip(text), name, Heap.MAX_VALUES))
-                .filter(file -> !embedded.containsKey(file))
-                .distinct()
-                .toList();
-    }
-
-    private static Stream<Path> listFiles(Edn value) {
-        return switch (value) {
-            case Edn.Vector vector -> vector.items().stream().flatMap(StoredList::listFiles);
-            case Edn.Table table ->
-                table.entries().stream()
-                        .flatMap(entry -> entry.key() instanceof Edn.Word key
-                                        && key.name().matches("allow|deny")
-                                        && entry.value() instanceof Edn.Table list
-                                        && list.find("file").orElse(list) instanceof Edn.Text file
-                                ? Stream.of(Path.of(file.value()).normalize())
-                                : listFiles(entry.value()));
-            default -> Stream.empty();
-        };
+        Set<Path> files = new LinkedHashSet<>();
+        ConfigFile.document(strip(text), name, Heap.MAX_VALUES).forEachTable(table -> {
+            for (Edn.Entry entry : table.entries()) {
+                if (entry.key() instanceof Edn.Word key
+                        && key.name().matches("allow|deny")
+                        && entry.value() instanceof Edn.Table list
+                        && list.find("file").orElse(list) instanceof Edn.Text file) {
+                    files.add(Path.of(file.value()).normalize());
+                }
+            }
+        });
+        return files.stream().filter(file -> !embedded.containsKey(file)).toList();
     }
 
     private static StoredList parse(String line) {

@@ -2,6 +2,7 @@ package io.weir.config.edn;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A value of an EDN document with the line it begins on. Maps keep their order and their duplicate keys. */
 public sealed interface Edn {
@@ -24,6 +25,16 @@ public sealed interface Edn {
             case Table _ -> "a map";
             case Foreign foreign -> foreign.description();
         };
+    }
+
+    /** Visits this value if it is a map, and all maps that are nested in it as items or values. */
+    default void forEachTable(Consumer<Table> visitor) {
+        if (this instanceof Vector vector) {
+            vector.items().forEach(item -> item.forEachTable(visitor));
+        } else if (this instanceof Table table) {
+            table.entries().forEach(entry -> entry.value().forEachTable(visitor));
+            visitor.accept(table);
+        }
     }
 
     record Text(String value, int line) implements Edn {}
@@ -61,7 +72,11 @@ public sealed interface Edn {
         }
     }
 
-    record Entry(Edn key, Edn value) {}
+    record Entry(Edn key, Edn value) {
+        public Entry(String keyword, Edn value) {
+            this(new Word(keyword, value.line()), value);
+        }
+    }
 
     /** Valid EDN that no configuration uses: sets, lists, tagged literals, symbols, characters, and numbers beyond 64 bits. */
     record Foreign(String description, int line, boolean isMultiLineString) implements Edn {

@@ -5,6 +5,7 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import us.bpsm.edn.EdnException;
 import us.bpsm.edn.EdnSyntaxException;
 import us.bpsm.edn.Keyword;
@@ -31,10 +32,13 @@ public final class EdnReader {
     private int openString;
 
     /**
-     * The name of the secret setting whose value is being read, if any. Syntax errors are logged, so an error in that
-     * value mentions only this name and never quotes the value.
+     * The name of the previous token if it is a keyword, otherwise empty. Syntax errors are logged, so an error in the
+     * value of a secret setting mentions only this name and never quotes the value.
      */
-    private Optional<String> secret = Optional.empty();
+    private String lastKey = "";
+
+    /** The closing bracket, or the end of the text, for which {@link #next} last returned null. */
+    private Token end = Token.END_OF_INPUT;
 
     private final Scanner scanner = Scanners.newScanner();
 
@@ -68,35 +72,29 @@ public final class EdnReader {
         }
     }
 
-    private sealed interface Form {}
-
-    private record Value(Edn edn) implements Form {}
-
-    /** The token that ends a sequence of values: a closing bracket, or the end of the text. */
-    private record End(Token token, int line) implements Form {}
-
     private Edn document() {
-        Edn document = topLevelValue()
-                .orElseThrow(() ->
-                        new SyntaxException(text.line(), "the file is empty; a configuration is a map {:proxies […]}"));
-        Optional<Edn> extra = topLevelValue();
-        if (extra.isPresent()) {
-            String found = "found " + extra.get().description() + " after the end of the configuration";
-            throw new SyntaxException(extra.get().line(), found + "; a file holds one map");
+        Edn document = topLevelValue();
+        if (document == null) {
+            throw new SyntaxException(text.line(), "the file is empty; a configuration is a map {:proxies […]}");
+        }
+        Edn extra = topLevelValue();
+        if (extra != null) {
+            String found = "found " + extra.description() + " after the end of the configuration";
+            throw new SyntaxException(extra.line(), found + "; a file holds one map");
         }
         return document;
     }
 
-    /** Reads the next value outside all brackets; empty at the end of the text. */
-    private Optional<Edn> topLevelValue() {
-        return switch (form(0)) {
-            case Value value -> Optional.of(value.edn());
-            case End end when end.token() == Token.END_OF_INPUT -> Optional.empty();
-            case End end -> throw new SyntaxException(end.line(), "found " + bracket(end) + " that closes nothing");
-        };
+    private @Nullable Edn topLevelValue() {
+        Edn value = next(0);
+        if (value == null && end != Token.END_OF_INPUT) {
+            throw new SyntaxException(text.line(), "found " + text.token() + " that closes nothing");
+        }
+        return value;
     }
 
-    private Form form(int depth) {
+    /** Reads the next value. Returns null at a closing bracket and at the end of the text. */
+    private @Nullable Edn next(int depth) {
         while (true) {
             text.beginToken();
             int line = text.line();
@@ -108,42 +106,41 @@ public final class EdnReader {
             }
             Edn plain = text.plainToken();
             if (plain != null) {
-                secret = plain instanceof Edn.Word key ? secretNamed(key.name()) : Optional.empty();
-                return new Value(plain);
+                lastKey = plain instanceof Edn.Word key ? key.name() : "";
+                return plain;
             }
             Object token = scan(line);
-            secret = token instanceof Keyword key ? secretNamed(key.getName()) : Optional.empty();
+            lastKey = token instanceof Keyword key ? key.getName() : "";
             if (token == Token.DISCARD) {
-                value("#_", line, depth);
+                skipValue("#_", line, depth);
                 continue;
             }
-            return token instanceof Token mark ? structure(mark, line, depth) : new Value(atom(token, line, depth));
+            return token instanceof Token mark ? structure(mark, line, depth) : atom(token, line, depth);
         }
     }
 
-    private static Optional<String> secretNamed(String key) {
-        return Secrets.isKey(key) ? Optional.of(key) : Optional.empty();
-    }
-
-    private Form structure(Token token, int line, int depth) {
+    private @Nullable Edn structure(Token token, int line, int depth) {
         return switch (token) {
-            case BEGIN_VECTOR -> new Value(new Edn.Vector(items('[', Token.END_VECTOR, line, depth), line));
-            case BEGIN_MAP -> new Value(table(line, depth));
+            case BEGIN_VECTOR -> new Edn.Vector(items('[', Token.END_VECTOR, line, depth), line);
+            case BEGIN_MAP -> table(line, depth);
             case BEGIN_LIST -> {
                 items('(', Token.END_LIST, line, depth);
-                yield new Value(new Edn.Foreign("a list", line));
+                yield new Edn.Foreign("a list", line);
             }
             case BEGIN_SET -> {
                 items('{', Token.END_MAP_OR_SET, line, depth);
-                yield new Value(new Edn.Foreign("a set", line));
+                yield new Edn.Foreign("a set", line);
             }
-            case NIL -> new Value(new Edn.Nil(line));
+            case NIL -> new Edn.Nil(line);
             case DEFAULT_NAMESPACE_FOLLOWS -> {
-                value("#:", line, depth);
-                value("a namespace", line, depth);
-                yield new Value(new Edn.Foreign("a map with a namespace", line));
+                skipValue("#:", line, depth);
+                skipValue("a namespace", line, depth);
+                yield new Edn.Foreign("a map with a namespace", line);
             }
-            case END_VECTOR, END_LIST, END_MAP_OR_SET, END_OF_INPUT -> new End(token, line);
+            case END_VECTOR, END_LIST, END_MAP_OR_SET, END_OF_INPUT -> {
+                end = token;
+                yield null;
+            }
             case DISCARD -> throw new AssertionError("handled before");
         };
     }
@@ -158,7 +155,7 @@ public final class EdnReader {
             case Keyword keyword -> new Edn.Word(nameOf(keyword, line), line);
             case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
             case Tag tag -> {
-                value("the tag " + Excerpt.of(tag.toString()), line, depth);
+                skipValue("the tag " + Excerpt.of(tag.toString()), line, depth);
                 yield new Edn.Foreign("the tagged literal " + Excerpt.of(tag.toString()), line);
             }
             case BigInteger number
@@ -180,11 +177,10 @@ public final class EdnReader {
         return name;
     }
 
-    private Edn value(String after, int line, int depth) {
-        return switch (form(depth + 1)) {
-            case Value value -> value.edn();
-            case End end -> throw new SyntaxException(line, after + " is followed by no value");
-        };
+    private void skipValue(String after, int line, int depth) {
+        if (next(depth + 1) == null) {
+            throw new SyntaxException(line, after + " is followed by no value");
+        }
     }
 
     private List<Edn> items(char open, Token close, int line, int depth) {
@@ -194,15 +190,14 @@ public final class EdnReader {
                     && !items.isEmpty()
                     && items.getLast() instanceof Edn.Word word
                     && Secrets.COMMANDS.endsWith("." + word.name());
-            Form form = isCommands ? commands(depth + 1) : form(depth + 1);
-            if (form instanceof End end) {
-                if (end.token() == close) {
+            Edn item = isCommands ? commands(depth + 1) : next(depth + 1);
+            if (item == null) {
+                if (end == close) {
                     return items;
                 }
-                String found = end.token() == Token.END_OF_INPUT ? "the file ends" : "found " + bracket(end);
-                throw new SyntaxException(end.line(), found + " inside the " + open + " of line " + line);
+                String found = end == Token.END_OF_INPUT ? "the file ends" : "found " + text.token();
+                throw new SyntaxException(text.line(), found + " inside the " + open + " of line " + line);
             }
-            Edn item = ((Value) form).edn();
             if (open == '{' && item instanceof Edn.Whole) {
                 refuseCommas(line);
             }
@@ -228,22 +223,14 @@ public final class EdnReader {
     }
 
     /** Reads the value of :commands. Error messages omit the input, because command arguments may be passwords. */
-    private Form commands(int depth) {
+    private @Nullable Edn commands(int depth) {
         try {
-            return form(depth);
+            return next(depth);
         } catch (SyntaxException invalid) {
             throw new SyntaxException(
                     invalid.line(),
                     "check the quotes and brackets of :commands; write it as {\"name\" [\"/path/program\" \"argument\"]}");
         }
-    }
-
-    private static String bracket(End end) {
-        return switch (end.token()) {
-            case END_VECTOR -> "]";
-            case END_LIST -> ")";
-            default -> "}";
-        };
     }
 
     private Object scan(int line) {
@@ -283,8 +270,8 @@ public final class EdnReader {
                     ? sentence(syntax)
                     : SyntaxHints.QUOTE;
         }
-        if (secret.isPresent()) {
-            return (secret.get().startsWith("a") ? "an " : "a ") + secret.get() + " is written in straight quotes";
+        if (Secrets.isKey(lastKey)) {
+            return (lastKey.startsWith("a") ? "an " : "a ") + lastKey + " is written in straight quotes";
         }
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());

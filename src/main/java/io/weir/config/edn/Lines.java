@@ -32,7 +32,7 @@ public record Lines(Edn document) {
 
     /** Returns the path of a route's targets. The key is {@code target} or {@code targets}, whichever the file uses. */
     public String groupOf(String route) {
-        return Paths.key(route, has(route + ".target") ? "target" : "targets");
+        return route + (has(route + ".target") ? ".target" : ".targets");
     }
 
     private Edn find(String path, boolean orNearest) {

@@ -4,7 +4,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Identifies secret settings, so that their values stay out of errors, logs and API responses. More people can read
@@ -17,14 +16,10 @@ public final class Secrets {
     /** The path of the setting that lists external commands, whose arguments may contain passwords. */
     public static final String COMMANDS = "settings.commands";
 
-    private static final Set<String> KEYS = PATHS.stream()
-            .map(path -> path.substring(path.lastIndexOf('.') + 1))
-            .collect(Collectors.toUnmodifiableSet());
-
     private Secrets() {}
 
     static boolean isKey(String name) {
-        return KEYS.contains(name);
+        return PATHS.stream().anyMatch(path -> name.equals(path.substring(path.lastIndexOf('.') + 1)));
     }
 
     /** Returns a command line with its arguments replaced by a single "***". */

@@ -17,29 +17,19 @@ public final class SyntaxHints {
     private static final String CURLY_QUOTES = "“”„‟«»″‶＂‘’‚‛′‵`";
 
     /** A regex that matches a common mistake, and the advice for it. The advice may refer to the first group as $1. */
-    private record Mistake(Pattern pattern, String advice) {
-
-        static Mistake of(String expression, String advice) {
-            return new Mistake(Pattern.compile(expression), advice);
-        }
-
-        Optional<String> explain(String word) {
-            Matcher matcher = pattern.matcher(word);
-            return matcher.matches() ? Optional.of(matcher.replaceFirst(advice)) : Optional.empty();
-        }
-    }
+    private record Mistake(String regex, String advice) {}
 
     private static final List<Mistake> MISTAKES = List.of(
-            Mistake.of("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
-            Mistake.of("'([^']*)'?", "a string has double quotes: write \"$1\""),
-            Mistake.of("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
-            Mistake.of("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
-            Mistake.of("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
-            Mistake.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
-            Mistake.of(
+            new Mistake("(?://|/\\*|--|<!--|#!|#$).*", "a comment begins with ;"),
+            new Mistake("'([^']*)'?", "a string has double quotes: write \"$1\""),
+            new Mistake("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
+            new Mistake("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
+            new Mistake("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
+            new Mistake("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
+            new Mistake(
                     "([0-9]+(?:\\.[0-9]+)?)[A-Za-zµ]+",
                     "a number has no unit: write $1, in the unit that the key names"),
-            Mistake.of(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
+            new Mistake(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
 
     private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]([0-9A-Fa-f]{1,15})");
     private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
@@ -60,9 +50,9 @@ public final class SyntaxHints {
         return character(word)
                 .or(() -> number(word))
                 .or(() -> MISTAKES.stream()
-                        .flatMap(mistake -> mistake.explain(word).stream())
+                        .filter(mistake -> word.matches(mistake.regex()))
                         .findFirst()
-                        .map(Excerpt::message));
+                        .map(mistake -> Excerpt.message(word.replaceFirst(mistake.regex(), mistake.advice()))));
     }
 
     static Optional<String> leadingZero(String word) {

@@ -125,10 +125,9 @@ public final class TargetKeys {
         String host = parts.group(parts.group("v6") == null ? "host" : "v6");
         List<Edn.Entry> entries = new ArrayList<>();
         String key = parts.group("v6") != null || NUMERIC.matcher(host).matches() ? "ip" : "host";
-        entries.add(new Edn.Entry(new Edn.Word(key, line), new Edn.Text(host, line)));
+        entries.add(new Edn.Entry(key, new Edn.Text(host, line)));
         if (parts.group("port") != null) {
-            entries.add(new Edn.Entry(
-                    new Edn.Word("port", line), new Edn.Whole(Long.parseLong(parts.group("port")), line)));
+            entries.add(new Edn.Entry("port", new Edn.Whole(Long.parseLong(parts.group("port")), line)));
         }
         return Optional.of(value.with(new Edn.Table(entries, line)));
     }

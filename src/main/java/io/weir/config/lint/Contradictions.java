@@ -2,7 +2,6 @@ package io.weir.config.lint;
 
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.Paths;
 import io.weir.config.schema.Keyword;
 import io.weir.model.AdminApi;
 import io.weir.model.Contradiction;
@@ -29,7 +28,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::report);
         PoolRules rules = new PoolRules(settings);
         proxies.forEach((index, proxy) -> rules.violations(proxy)
-                .forEach(found -> findings.add(Paths.key(Paths.item("proxies", index), found.key()), found.text())));
+                .forEach(found -> findings.add("proxies[" + index + "]." + found.key(), found.text())));
         rules.addressHookError().ifPresent(error -> findings.add("settings.address-hook", error));
         contradictions.refuseSharedPort(
                 settings.control().metrics(), settings.control().adminApi());
@@ -37,13 +36,13 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
 
     /** Reports that {@code key} has the same value in the maps at {@code first} and at {@code path}. */
     private void duplicate(String key, String path, String first, String message) {
-        String earlier = Paths.key(first, key);
+        String earlier = first + "." + key;
         int line = lines.of(earlier);
-        findings.add(Paths.key(path, key), message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));
+        findings.add(path + "." + key, message + ", first by " + earlier + (line > 0 ? " on line " + line : ""));
     }
 
     private String path(int proxy) {
-        return Paths.item("proxies", indices.get(proxy));
+        return "proxies[" + indices.get(proxy) + "]";
     }
 
     private void report(Contradiction contradiction) {
@@ -89,11 +88,11 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
     }
 
     private static String sourceRoute(String proxy, int index) {
-        return Paths.item(proxy + ".source-routes", index);
+        return proxy + ".source-routes[" + index + "]";
     }
 
     private static String sniRoute(String proxy, int index) {
-        return Paths.item(proxy + ".sni-routes", index);
+        return proxy + ".sni-routes[" + index + "]";
     }
 
     private static String text(Listener listener) {

@@ -3,7 +3,6 @@ package io.weir.config.lint;
 import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.Paths;
 import io.weir.linux.files.FileAccess;
 import io.weir.model.AdminApi;
 import io.weir.model.Cidr;
@@ -139,7 +138,7 @@ public final class Exposures {
             Proxy proxy = desired.proxies().get(i);
             if (proxy.fixedEndpoints().anyMatch(target -> isAt(api, proxy, target))) {
                 warnings.add(
-                        Paths.item("proxies", i),
+                        "proxies[" + i + "]",
                         "clients of " + proxy.name() + " reach the admin API, and send their key unencrypted: set :tls"
                                 + " under :admin-api, or take that target out");
             }

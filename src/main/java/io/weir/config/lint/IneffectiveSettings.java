@@ -4,7 +4,6 @@ import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.Paths;
 import io.weir.config.schema.AddressText;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Announce;
@@ -120,7 +119,7 @@ public final class IneffectiveSettings {
 
     private void forEachProxy(BiConsumer<String, Proxy> check) {
         for (int i = 0; i < desired.proxies().size(); i++) {
-            check.accept(Paths.item("proxies", i), desired.proxies().get(i));
+            check.accept("proxies[" + i + "]", desired.proxies().get(i));
         }
     }
 
@@ -165,14 +164,14 @@ public final class IneffectiveSettings {
         if (lines.at(proxy) instanceof Edn.Table table) {
             for (String key : keys) {
                 if (table.find(key).filter(value -> !(value instanceof Edn.Nil)).isPresent()) {
-                    warnings.add(Paths.key(proxy, key), "does nothing " + when);
+                    warnings.add(proxy + "." + key, "does nothing " + when);
                 }
             }
         }
     }
 
     private void sections() {
-        OPT_IN_SECTIONS.forEach(name -> section(Paths.key("settings", name)));
+        OPT_IN_SECTIONS.forEach(name -> section("settings." + name));
         if (settings.control()
                 .circuitBreaker()
                 .filter(breaker -> breaker.enabled())
@@ -212,7 +211,7 @@ public final class IneffectiveSettings {
                 && !proxy.translatesSource()
                 && !proxy.targets().allMatch(IneffectiveSettings::isLoopback)) {
             warnings.add(
-                    Paths.key(path, hasKey ? "local-clients" : "listen"),
+                    path + (hasKey ? ".local-clients" : ".listen"),
                     "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");
         }
     }
@@ -299,7 +298,7 @@ public final class IneffectiveSettings {
             if (!origins.get(i).equals("*")
                     && WebOrigin.canonical(origins.get(i)).isEmpty()) {
                 warnings.add(
-                        Paths.item("settings.admin-api.allowed-origins", i),
+                        "settings.admin-api.allowed-origins[" + i + "]",
                         "matches no web page: write the scheme, one host and its port alone, as in \"https://example.com:8443\"");
             }
         }
@@ -329,11 +328,11 @@ public final class IneffectiveSettings {
             }
             checks(path + ".default-target", proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
-                String route = Paths.item(path + ".source-routes", j);
+                String route = path + ".source-routes[" + j + "]";
                 checks(lines.groupOf(route), proxy, proxy.sourceRoutes().get(j).group());
             }
             for (int j = 0; j < proxy.sniRoutes().size(); j++) {
-                String route = Paths.item(path + ".sni-routes", j);
+                String route = path + ".sni-routes[" + j + "]";
                 checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
             }
         });
@@ -343,7 +342,7 @@ public final class IneffectiveSettings {
         boolean isVector = lines.at(path) instanceof Edn.Vector;
         for (int i = 0; i < group.targets().size(); i++) {
             Optional<HealthCheck> check = group.targets().get(i).healthCheck();
-            String place = Paths.key(isVector ? Paths.item(path, i) : path, "health-check");
+            String place = path + (isVector ? "[" + i + "]" : "") + ".health-check";
             if (check.isPresent() && !proxy.isChecked(settings) && check.get().type() != HealthCheck.Type.NONE) {
                 warnings.add(place, "this check" + NEVER_RUNS);
                 return; // warn once per group, because its targets usually have the same check
@@ -357,9 +356,9 @@ public final class IneffectiveSettings {
             return;
         }
         for (String key : List.of("path", "expected-codes")) {
-            if (lines.has(Paths.key(check, key))) {
+            if (lines.has(check + "." + key)) {
                 warnings.add(
-                        Paths.key(check, key),
+                        check + "." + key,
                         "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type :http");
             }
         }

@@ -2,7 +2,6 @@ package io.weir.config.schema;
 
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
-import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +43,10 @@ public final class Value {
 
     String path() {
         String above = parent == null ? "" : parent.path();
-        return key == null ? Paths.item(above, index) : Paths.key(above, key);
+        if (key == null) {
+            return above + "[" + index + "]";
+        }
+        return above.isEmpty() ? key : above + "." + key;
     }
 
     /** Returns another value with the same path. */

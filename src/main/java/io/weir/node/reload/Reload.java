@@ -191,8 +191,7 @@ public final class Reload {
 
     /** Returns the changes that need a restart. Skips the proxies, which never need one and are slow to compare. */
     static Stream<Change> restartChanges(Settings before, Settings after) {
-        return Changes.between(new Desired(List.of(), before), new Desired(List.of(), after)).stream()
-                .filter(Change::needsRestart);
+        return Changes.between(before, after).stream().filter(Change::needsRestart);
     }
 
     /** The configuration in force, with all changes that were made through an API. */
