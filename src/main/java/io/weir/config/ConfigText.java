@@ -98,7 +98,6 @@ public final class ConfigText {
         text.append(string.substring(written)).append('"');
     }
 
-    /** Returns the escape sequence for a character in a string, or null if the character needs none. */
     private static @Nullable String escape(char character) {
         return switch (character) {
             case '\\' -> "\\\\";

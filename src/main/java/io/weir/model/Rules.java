@@ -26,9 +26,9 @@ public final class Rules {
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Listener, DisjointPorts<Integer>> ranges = new HashMap<>();
 
-    /** Whether the proxy that is being checked listens on more than one port. */
+    // The index and the properties of the proxy that is being checked.
+    private int index;
     private boolean hasPorts;
-
     private boolean hasTunnel;
     private boolean crossesFamilies;
 
@@ -61,6 +61,7 @@ public final class Rules {
                         .toList();
         for (int i = 0; i < proxies.size(); i++) {
             Proxy proxy = proxies.get(i);
+            rules.index = i;
             Integer first = rules.names.putIfAbsent(proxy.name(), i);
             if (first != null) {
                 found.accept(new Contradiction.NameTaken(i, first, proxy.name()));
@@ -68,10 +69,10 @@ public final class Rules {
             if (!listenAsBefore) {
                 // A listener without :interfaces may use any interface, so check it on every configured interface.
                 List<String> own = proxy.listen().interfaces();
-                rules.listeners(i, proxy.listen(), proxy.withLoopback(own.isEmpty() ? named : own));
+                rules.listeners(proxy.listen(), proxy.withLoopback(own.isEmpty() ? named : own));
             }
             if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
-                rules.parts(i, proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
+                rules.parts(proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
             }
         }
         BoundTargets.check(proxies, settings, found);
@@ -91,7 +92,7 @@ public final class Rules {
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
-    private void parts(int number, Proxy proxy, Optional<Proxy> known) {
+    private void parts(Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
         hasTunnel = proxy.hasTunnel();
         crossesFamilies = proxy.crossesFamilies();
@@ -99,19 +100,18 @@ public final class Rules {
             List<IpAddress> vips = proxy.listen().addresses();
             List<Family> clients =
                     vips.stream().map(IpAddress::family).distinct().toList();
-            group(number, new GroupPlace.Default(), proxy.defaultGroup(), clients);
+            group(new GroupPlace.Default(), proxy.defaultGroup(), clients);
         }
         Optional<Family> vip = proxy.listen().family();
-        sourceRoutes(
-                number, proxy.sourceRoutes(), known.map(Proxy::sourceRoutes).orElse(List.of()), vip);
-        sniRoutes(number, proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
+        sourceRoutes(proxy.sourceRoutes(), known.map(Proxy::sourceRoutes).orElse(List.of()), vip);
+        sniRoutes(proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
     /**
      * Reports conflicting listeners, once for each pair of proxies. A listener on one port may overlap another
      * listener's port range. That is no conflict, because the listener on one port takes precedence.
      */
-    private void listeners(int proxy, Listen listen, List<String> interfaces) {
+    private void listeners(Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
         List<Place> places = listen.address().isPresent()
                 ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
@@ -120,9 +120,9 @@ public final class Rules {
             for (Protocol protocol : new TreeSet<>(listen.protocols())) {
                 for (PortRange ports : listen.ports()) {
                     Listener listener = new Listener(place, ports, protocol);
-                    int first = register(proxy, listener).orElse(proxy);
-                    if (first != proxy && reported.add(first)) {
-                        found.accept(new Contradiction.ListenerTaken(proxy, first, listener));
+                    int first = register(listener).orElse(index);
+                    if (first != index && reported.add(first)) {
+                        found.accept(new Contradiction.ListenerTaken(index, first, listener));
                     }
                 }
             }
@@ -130,15 +130,15 @@ public final class Rules {
     }
 
     /** Registers a listener, or returns the index of the proxy that has the same port or an overlapping range. */
-    private Optional<Integer> register(int proxy, Listener listener) {
+    private Optional<Integer> register(Listener listener) {
         if (listener.ports().isOnePort()) {
-            return Optional.ofNullable(listeners.putIfAbsent(listener, proxy));
+            return Optional.ofNullable(listeners.putIfAbsent(listener, index));
         }
         Listener place = new Listener(listener.place(), 1, listener.protocol());
-        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>()).add(listener.ports(), proxy);
+        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>()).add(listener.ports(), index);
     }
 
-    private void sourceRoutes(int proxy, List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
+    private void sourceRoutes(List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
         int[] known = Alignment.of(lastValid, routes); // -1 for a new route
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
@@ -157,21 +157,21 @@ public final class Rules {
                     : vip;
             if (vip.isPresent() && !clients.equals(vip)) {
                 found.accept(
-                        new Contradiction.RouteUnreachable(proxy, i, route.source(), clients.orElseThrow(), vip.get()));
+                        new Contradiction.RouteUnreachable(index, i, route.source(), clients.orElseThrow(), vip.get()));
                 continue;
             }
             Integer first = sources.putIfAbsent(route.source(), i);
             if (first != null) {
-                found.accept(new Contradiction.SourceTaken(proxy, i, first, route.source()));
+                found.accept(new Contradiction.SourceTaken(index, i, first, route.source()));
             }
             if (known[i] < 0) {
                 List<Family> families = clients.map(List::of).orElse(List.of());
-                group(proxy, new GroupPlace.OfSourceRoute(i), route.group(), families);
+                group(new GroupPlace.OfSourceRoute(i), route.group(), families);
             }
         }
     }
 
-    private void sniRoutes(int proxy, List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
+    private void sniRoutes(List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
         int[] known = Alignment.of(lastValid, routes); // -1 for a new route
         List<Family> families = vip.map(List::of).orElse(List.of());
         Map<String, Integer> hostnames = new HashMap<>();
@@ -179,29 +179,29 @@ public final class Rules {
             SniRoute route = routes.get(i);
             Integer first = hostnames.putIfAbsent(route.hostname(), i);
             if (first != null) {
-                found.accept(new Contradiction.SniNameTaken(proxy, i, first, route.hostname()));
+                found.accept(new Contradiction.SniNameTaken(index, i, first, route.hostname()));
             }
             if (known[i] < 0) {
-                group(proxy, new GroupPlace.OfSniRoute(i), route.group(), families);
+                group(new GroupPlace.OfSniRoute(i), route.group(), families);
             }
         }
     }
 
     /** Checks one target group, which needs a target for each address family in {@code clients}. */
-    private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
+    private void group(GroupPlace place, Group group, List<Family> clients) {
         if (group.targets().size() > 1 && hasDuplicates(group)) {
-            found.accept(new Contradiction.TargetTwice(proxy, place));
+            found.accept(new Contradiction.TargetTwice(index, place));
         }
         if (!hasPorts) { // a target may omit its port only if the proxy listens on several
             for (Target target : group.targets()) {
                 if (omitsPort(target)) {
-                    found.accept(new NoPort(proxy, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
+                    found.accept(new NoPort(index, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
                 }
             }
         }
         for (Family family : clients) {
             if (!crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family)) {
-                found.accept(new Contradiction.FamilyUnserved(proxy, place, family));
+                found.accept(new Contradiction.FamilyUnserved(index, place, family));
             }
         }
     }

@@ -144,7 +144,7 @@ public record Settings(
     }
 
     public Settings withControl(ControlPlane other) {
-        return with(other, hidden());
+        return changed(copy -> copy.control = other);
     }
 
     /** The settings that were added after the first release; see {@link AnnotatedList}. */
@@ -174,8 +174,7 @@ public record Settings(
      */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(
-                new Hidden(List.copyOf(addresses), sourceNetworks(), bgp(), commands(), revisions(), addressHook()));
+        return changed(copy -> copy.sourceAddresses = List.copyOf(addresses));
     }
 
     /**
@@ -193,8 +192,7 @@ public record Settings(
      */
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);
-        return with(
-                new Hidden(sourceAddresses(), List.copyOf(networks), bgp(), commands(), revisions(), addressHook()));
+        return changed(copy -> copy.sourceNetworks = List.copyOf(networks));
     }
 
     public boolean isInSourceNetwork(IpAddress address) {
@@ -206,7 +204,7 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions(), addressHook()));
+        return changed(copy -> copy.bgp = other);
     }
 
     /** Returns the command lines that health checks, notifications and the address hook may run, keyed by name. */
@@ -215,8 +213,7 @@ public record Settings(
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return with(
-                new Hidden(sourceAddresses(), sourceNetworks(), bgp(), Map.copyOf(other), revisions(), addressHook()));
+        return changed(copy -> copy.commands = Map.copyOf(other));
     }
 
     /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
@@ -225,7 +222,7 @@ public record Settings(
     }
 
     public Settings withRevisions(boolean kept) {
-        return with(new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept, addressHook()));
+        return changed(copy -> copy.revisions = kept);
     }
 
     /** Returns the name of the command, if any, that routes the VIPs and source NAT addresses to the VRRP master. */
@@ -234,25 +231,14 @@ public record Settings(
     }
 
     public Settings withAddressHook(Optional<String> name) {
-        return with(new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), revisions(), name));
-    }
-
-    private Settings with(Hidden hidden) {
-        return with(control, hidden);
-    }
-
-    private Settings with(ControlPlane plain, Hidden hidden) {
-        Cluster cluster = plain.cluster();
-        ControlPlane other =
-                plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), hidden, Hidden.NONE)));
-        return changed(copy -> copy.control = other);
+        return changed(copy -> copy.addressHook = name);
     }
 
     public Settings withGuards(Guards other) {
         return changed(copy -> copy.guards = other);
     }
 
-    /** A mutable copy of the record's components, so that each {@code with} method need only set what it changes. */
+    /** A mutable copy of all fields, so that each {@code with} method need only set what it changes. */
     private final class Copy {
         boolean statsEnabled = Settings.this.statsEnabled;
         Timeouts timeouts = Settings.this.timeouts;
@@ -264,11 +250,23 @@ public record Settings(
         OnStop onStop = Settings.this.onStop;
         Guards guards = Settings.this.guards;
         ControlPlane control = Settings.this.control;
+        List<IpAddress> sourceAddresses = sourceAddresses();
+        List<Cidr> sourceNetworks = sourceNetworks();
+        Bgp bgp = bgp();
+        Map<String, List<String>> commands = commands();
+        boolean revisions = revisions();
+        Optional<String> addressHook = addressHook();
+
+        Hidden hidden() {
+            return new Hidden(sourceAddresses, sourceNetworks, bgp, commands, revisions, addressHook);
+        }
     }
 
     private Settings changed(Consumer<Copy> change) {
         Copy copy = new Copy();
         change.accept(copy);
+        Cluster cluster = copy.control.cluster();
+        List<Cluster.Seed> annotated = AnnotatedList.of(cluster.seeds(), copy.hidden(), Hidden.NONE);
         return new Settings(
                 copy.statsEnabled,
                 copy.timeouts,
@@ -279,7 +277,7 @@ public record Settings(
                 copy.pinPath,
                 copy.onStop,
                 copy.guards,
-                copy.control);
+                copy.control.withCluster(cluster.withSeeds(annotated)));
     }
 
     @Override

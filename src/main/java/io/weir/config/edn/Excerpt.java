@@ -16,7 +16,6 @@ public final class Excerpt {
         return message(String.valueOf(refused.getMessage()));
     }
 
-    /** Like {@link #of(String)}, but for a whole error message, which gets a higher length limit. */
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }

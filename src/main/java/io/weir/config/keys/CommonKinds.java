@@ -31,7 +31,6 @@ final class CommonKinds {
         return Map.of("oneOf", List.of(Kind.PORT.schema(), text));
     });
 
-    /** Parses a vector of ports and port ranges that do not overlap. */
     static final Kind<List<PortRange>> PORT_RANGES =
             Kind.nonEmptyVectorOf(PORT_RANGE, RANGES_HINT).withReader(CommonKinds::disjointRanges);
 

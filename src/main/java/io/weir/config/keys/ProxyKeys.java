@@ -138,7 +138,6 @@ public final class ProxyKeys {
         return Optional.of(proxy);
     }
 
-    /** Reads the keys that control how packets reach the targets. */
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
         Mode mode = options.oneOf(
                 "mode", "forwarding mode: destination NAT, full NAT or direct server return", ProxyOption.MODE);

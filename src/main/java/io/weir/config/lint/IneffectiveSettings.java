@@ -7,6 +7,7 @@ import io.weir.config.edn.Lines;
 import io.weir.config.schema.AddressText;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Announce;
+import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Encapsulation;
@@ -172,10 +173,7 @@ public final class IneffectiveSettings {
 
     private void sections() {
         OPT_IN_SECTIONS.forEach(name -> section("settings." + name));
-        if (settings.control()
-                .circuitBreaker()
-                .filter(breaker -> breaker.enabled())
-                .isEmpty()) {
+        if (!settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT).enabled()) {
             forEachProxy((path, proxy) -> {
                 if (proxy.circuitBreaker().isPresent()) {
                     section(path + ".circuit-breaker");

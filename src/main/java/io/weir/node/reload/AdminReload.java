@@ -16,7 +16,6 @@ import io.weir.model.Target;
 import io.weir.node.reload.ConfigSource.Wanted;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -25,15 +24,14 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
 
     @Override
     public ManagedNode.Outcome file(boolean dry) {
-        return outcome(source::read, dry, reading -> reload.run("admin API", reading));
+        return outcome(() -> dry ? reload.preview(source.read()) : reload.run("admin API", source::read));
     }
 
     @Override
     public ManagedNode.Outcome sent(Object tree, boolean dry) {
-        return outcome(
-                () -> withOwnFiles(Wanted.of(ConfigParts.file(HiddenSecrets.keep(tree, reload.running())))),
-                dry,
-                reading -> reload.runSent("sent to the admin API", reading));
+        Supplier<Wanted> reading =
+                () -> withOwnFiles(Wanted.of(ConfigParts.file(HiddenSecrets.keep(tree, reload.running()))));
+        return outcome(() -> dry ? reload.preview(reading.get()) : reload.runSent(reading));
     }
 
     /** Refuses a configuration from the admin API if it changes the paths of files that this host reads or writes. */
@@ -49,10 +47,9 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return wanted;
     }
 
-    private ManagedNode.Outcome outcome(
-            Supplier<Wanted> reading, boolean dry, Function<Supplier<Wanted>, List<Change>> run) {
+    private static ManagedNode.Outcome outcome(Supplier<List<Change>> action) {
         try {
-            List<Change> changes = dry ? reload.preview(reading.get()) : run.apply(reading);
+            List<Change> changes = action.get();
             return new ManagedNode.Outcome(Reload.summary(changes), changes);
         } catch (ConfigException refused) {
             throw ConfigCodec.refusal(refused);

@@ -96,8 +96,8 @@ public final class Reload {
      * Applies a configuration that was sent to the admin API. A failure does not raise the {@code reload_failed} alert,
      * because the API caller gets the error and the configuration file is not at fault.
      */
-    List<Change> runSent(String trigger, Supplier<Wanted> reading) {
-        return run(trigger, reading, (result, _) -> counts.failedForCaller(result));
+    List<Change> runSent(Supplier<Wanted> reading) {
+        return run("sent to the admin API", reading, (result, _) -> counts.failedForCaller(result));
     }
 
     private synchronized List<Change> run(
