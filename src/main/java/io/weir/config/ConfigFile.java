@@ -263,18 +263,11 @@ public final class ConfigFile {
                 continue;
             }
             String path = "proxies[" + i + "]";
-            addHosts(path + ".default-target", proxy.defaultGroup(), hosts);
+            lines.forEachGroup(path, proxy, (place, group) -> addHosts(place, group, hosts));
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
-                SourceRoute route = proxy.sourceRoutes().get(j);
-                String place = path + ".source-routes[" + j + "]";
-                addHosts(place + ".targets", route.group(), hosts);
-                if (route.source() instanceof SourceRoute.Source.Host host) {
-                    hosts.put(place + ".source", host.name());
+                if (proxy.sourceRoutes().get(j).source() instanceof SourceRoute.Source.Host host) {
+                    hosts.put(path + ".source-routes[" + j + "].source", host.name());
                 }
-            }
-            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
-                String place = path + ".sni-routes[" + j + "]";
-                addHosts(lines.groupOf(place), proxy.sniRoutes().get(j).group(), hosts);
             }
         }
         return hosts;

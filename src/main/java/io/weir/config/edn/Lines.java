@@ -1,7 +1,10 @@
 package io.weir.config.edn;
 
+import io.weir.model.Group;
+import io.weir.model.Proxy;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -30,8 +33,21 @@ public record Lines(Edn document) {
         return !(at(path) instanceof Edn.Nil);
     }
 
+    /** Visits each target group of the proxy at {@code path}, with the group's own path. */
+    public void forEachGroup(String path, Proxy proxy, BiConsumer<String, Group> visitor) {
+        visitor.accept(path + ".default-target", proxy.defaultGroup());
+        for (int i = 0; i < proxy.sourceRoutes().size(); i++) {
+            Group group = proxy.sourceRoutes().get(i).group();
+            visitor.accept(groupOf(path + ".source-routes[" + i + "]"), group);
+        }
+        for (int i = 0; i < proxy.sniRoutes().size(); i++) {
+            Group group = proxy.sniRoutes().get(i).group();
+            visitor.accept(groupOf(path + ".sni-routes[" + i + "]"), group);
+        }
+    }
+
     /** Returns the path of a route's targets. The key is {@code target} or {@code targets}, whichever the file uses. */
-    public String groupOf(String route) {
+    private String groupOf(String route) {
         return route + (has(route + ".target") ? ".target" : ".targets");
     }
 

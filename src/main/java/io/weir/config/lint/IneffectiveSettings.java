@@ -320,18 +320,9 @@ public final class IneffectiveSettings {
         forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(path + ".health-check", check.type()));
-            if (proxy.targets().allMatch(target -> target.healthCheck().isEmpty())) {
-                // No target has its own check. Return early, because finding targets in the configuration text is slow.
-                return;
-            }
-            checks(path + ".default-target", proxy, proxy.defaultGroup());
-            for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
-                String route = path + ".source-routes[" + j + "]";
-                checks(lines.groupOf(route), proxy, proxy.sourceRoutes().get(j).group());
-            }
-            for (int j = 0; j < proxy.sniRoutes().size(); j++) {
-                String route = path + ".sni-routes[" + j + "]";
-                checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
+            // Finding targets in the configuration text is slow, so skip the proxy if no target has its own check.
+            if (proxy.targets().anyMatch(target -> target.healthCheck().isPresent())) {
+                lines.forEachGroup(path, proxy, (place, group) -> checks(place, proxy, group));
             }
         });
     }

@@ -60,6 +60,20 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
+    void a_warning_about_a_host_in_a_source_route_has_the_key_and_the_line_of_the_file() {
+        String text = """
+                {:proxies [{:name "web" :listen {:port 80} :default-target "10.0.0.1:80"
+                            :source-routes [{:source "10.2.0.0/16"
+                                             :target [{:host "10.1.0.o" :port 80}]}]}]}
+                """;
+
+        assertThat(ConfigFile.read(text, "web.edn").warnings())
+                .singleElement()
+                .asString()
+                .startsWith("web.edn:3: proxies[0].source-routes[0].target[0].host: ");
+    }
+
+    @Test
     void per_target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
         String why =
                 "this check never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
