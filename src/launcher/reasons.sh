@@ -3,7 +3,6 @@
 # Fills the files in src/main/templates from the table of packet reasons in bpf/abi/reason.h. Maven runs this script.
 #
 #   target/generated/java/…/Reason.java             the Java enum
-#   target/generated/java/…/ReasonCodes.java        the same codes as strings, for 'weir explain'
 #   target/generated/resources/…/reason-table.js    the dashboard's severities and explanations
 set -euo pipefail
 export LC_ALL=C # the output must not depend on the locale
@@ -16,13 +15,6 @@ java_rows() {
     local name verdict
     rows | while read -r name verdict _; do
         echo "    $name(Verdict.${verdict%_ELSEWHERE}),"
-    done
-}
-
-code_rows() {
-    local name
-    rows | while read -r name _; do
-        echo "    static final String $name = \"${name,,}\";"
     done
 }
 
@@ -44,5 +36,4 @@ fill() {
 }
 
 java_rows | fill java/io/weir/stats/Reason.java
-code_rows | fill java/io/weir/stats/diagnosis/ReasonCodes.java
 dashboard_rows | fill resources/io/weir/admin/server/dashboard/reason-table.js

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param proxy the proxy's name; empty if the proxy was removed
  * @param target the target; empty if none was chosen
- * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
+ * @param detail the data path's more specific reason, if any; {@code retried} if another target was tried
  * @param isPending whether the handshake is still waiting for an answer. No counter includes such an attempt yet
  */
 public record FailedConnection(
@@ -23,8 +23,12 @@ public record FailedConnection(
         Optional<String> proxy,
         Optional<Flow.Peer> target,
         Failure failure,
-        Optional<String> reason,
+        Optional<Reason> detail,
         boolean isPending) {
+
+    public Optional<String> reason() {
+        return detail.map(Reason::text);
+    }
 
     /** Whether the filter selects this attempt. A failed attempt has no state, so a filter by state never matches. */
     public boolean matches(ConnectionFilter filter) {

@@ -2,6 +2,7 @@
 package io.weir.testing;
 
 import io.weir.model.IpAddress;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
 import io.weir.stats.diagnosis.Question;
@@ -18,8 +19,7 @@ public final class FakeInspection implements Inspection {
         return new Prediction(
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of("not_service"),
-                true,
+                Optional.of(Reason.NOT_SERVICE),
                 Optional.empty(),
                 Prediction.Choice.HASH,
                 Map.of(),

@@ -15,7 +15,6 @@ import io.weir.stats.FailedConnection;
 import io.weir.stats.Failure;
 import io.weir.stats.FailureLog.FailureSource;
 import io.weir.stats.IndexLookup;
-import io.weir.stats.Reason;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +59,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
                 ends.proxy().flatMap(names::proxy),
                 ends.target().filter(_ -> DiagnosisAbi.FlowEnds.INDEX.getInt(record) != 0),
                 Failure.values()[DiagnosisAbi.Failure.KIND.getInt(record)],
-                ends.reason(DiagnosisAbi.Failure.REASON).map(Reason::text),
+                ends.reason(DiagnosisAbi.Failure.REASON),
                 false);
     }
 

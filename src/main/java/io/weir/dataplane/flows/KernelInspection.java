@@ -16,7 +16,6 @@ import io.weir.linux.net.RoutingTable;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
-import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
 import io.weir.stats.diagnosis.Question;
@@ -26,7 +25,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.logging.Filter;
 import java.util.stream.IntStream;
 
@@ -34,7 +32,6 @@ import java.util.stream.IntStream;
 public final class KernelInspection implements Inspection, AutoCloseable {
 
     private static final int LOOPBACK = 1;
-    private static final Set<Reason> UNSERVED = Set.of(Reason.NOT_SERVICE, Reason.NO_ROUTE, Reason.FORWARDING_OFF);
 
     private final BpfObjects objects;
     private final FlowCommands commands;
@@ -78,16 +75,13 @@ public final class KernelInspection implements Inspection, AutoCloseable {
 
     private Prediction prediction(Question question, MemorySegment answer) {
         FlowEndpoints ends = new FlowEndpoints(answer);
-        Optional<Reason> reason = ends.reason(DiagnosisAbi.Question.REASON);
         IpAddress.Family family =
                 ends.target().orElseGet(ends::client).address().family();
         Flow.Peer source = ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
         return new Prediction(
                 ends.proxy(),
                 ends.target(),
-                reason.map(Reason::text),
-                reason.isPresent()
-                        && (reason.get().verdict() == Reason.Verdict.DROPPED || UNSERVED.contains(reason.get())),
+                ends.reason(DiagnosisAbi.Question.REASON),
                 switch (DiagnosisAbi.Question.NAMED.getInt(answer)) {
                     case 0 -> Optional.empty();
                     case 1 -> question.serverName();

@@ -16,6 +16,7 @@ import io.weir.stats.FailedConnection;
 import io.weir.stats.Failure;
 import io.weir.stats.FailureCount;
 import io.weir.stats.FailureLog;
+import io.weir.stats.Reason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -45,10 +46,10 @@ public record Diagnosis(
     }
 
     private String meaning(FailedConnection failed, String sourceHint) {
-        return failed.reason()
+        return failed.detail()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
-                .filter(reason -> !reason.equals(ReasonCodes.NO_TARGET))
-                .map(Explainer.REFUSALS::get)
+                .filter(reason -> reason != Reason.NO_TARGET)
+                .map(Explainer::describeRefusal)
                 .orElseGet(() -> meaning(failed.failure(), failed.proxy(), sourceHint));
     }
 

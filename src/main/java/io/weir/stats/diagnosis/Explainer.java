@@ -24,6 +24,7 @@ import io.weir.model.SourceNetworks;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetSource;
 import io.weir.stats.Failure;
+import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Explanation.Share;
 import io.weir.stats.diagnosis.Prediction.Choice;
 import io.weir.stats.diagnosis.Prediction.Recorded;
@@ -32,52 +33,25 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Puts the data path's prediction for a connection into words, with the names and rules of the configuration. */
 final class Explainer {
 
-    static final Map<String, String> REFUSALS = Map.ofEntries(
-            Map.entry(
-                    ReasonCodes.NOT_SERVICE,
-                    "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
-            Map.entry(ReasonCodes.DENIED, "the client is denied, and gets no reply"),
-            Map.entry(ReasonCodes.NO_TARGET, "no target of the group takes new connections"),
-            Map.entry(
-                    ReasonCodes.NO_TARGET_OF_FAMILY,
-                    "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true"),
-            Map.entry(
-                    ReasonCodes.OWN_CLIENT,
-                    "no target can reply to this client, because the client is the only target or has a loopback address; set :hairpin true or :mode :full-nat"),
-            Map.entry(
-                    ReasonCodes.HELLO_REJECTED,
-                    "a client without a server name is reset because of :when-no-name; use --sni NAME to explain a client that sends one"),
-            Map.entry(
-                    ReasonCodes.REPLY_TAKEN,
-                    "the client's port has a connection to the same target through another listener; another client port would work"),
-            Map.entry(ReasonCodes.TARGET_FULL, "the client's possible targets have reached :max-connections"),
-            Map.entry(ReasonCodes.SOURCE_LIMITED, "the client has exceeded :rate-limits :per-source"),
-            Map.entry(ReasonCodes.TARGET_LIMITED, "the target has exceeded :rate-limits :per-backend"),
-            Map.entry(ReasonCodes.NO_SOURCE_PORT, Failure.NO_PORT.meaning()),
-            Map.entry(
-                    ReasonCodes.UNROUTABLE,
-                    "this host has no route to the target, or no address of its own on that route"),
-            Map.entry(ReasonCodes.NO_ROUTE, "this host has no route to the target"),
-            Map.entry(ReasonCodes.LINK_UNREACHABLE, "the interface of the link-local target is gone"),
-            Map.entry(
-                    ReasonCodes.FORWARDING_OFF,
-                    "forwarding is switched off on the client's interface; see 'weir doctor'"));
+    /** The reasons with which a packet is passed to the kernel, but reaches no target. */
+    private static final Set<Reason> UNSERVED = Set.of(Reason.NOT_SERVICE, Reason.NO_ROUTE, Reason.FORWARDING_OFF);
 
-    static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of(ReasonCodes.SOURCE_LIMITED, ReasonCodes.HELLO_REJECTED);
+    private static final Set<Reason> REFUSALS_FOR_ALL_TARGETS = Set.of(Reason.SOURCE_LIMITED, Reason.HELLO_REJECTED);
 
     private final Snapshot snapshot;
     private final Question question;
     private final Prediction prediction;
-    private final String reason; // empty if the data path gives none
+    private final Reason reason;
     private final BiFunction<GroupName, Endpoint, Optional<String>> steering;
     private final List<Explanation.Step> steps = new ArrayList<>();
 
@@ -89,8 +63,35 @@ final class Explainer {
         this.snapshot = snapshot;
         this.question = question;
         this.prediction = prediction;
-        this.reason = prediction.reason().orElse("");
+        this.reason = prediction.reason().orElse(Reason.NONE);
         this.steering = steering;
+    }
+
+    /** Describes a reason for refusing a connection. Returns null for a reason that has no description. */
+    static @Nullable String describeRefusal(Reason reason) {
+        return switch (reason) {
+            case NOT_SERVICE ->
+                "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen";
+            case DENIED -> "the client is denied, and gets no reply";
+            case NO_TARGET -> "no target of the group takes new connections";
+            case NO_TARGET_OF_FAMILY ->
+                "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true";
+            case OWN_CLIENT ->
+                "no target can reply to this client, because the client is the only target or has a loopback address; set :hairpin true or :mode :full-nat";
+            case HELLO_REJECTED ->
+                "a client without a server name is reset because of :when-no-name; use --sni NAME to explain a client that sends one";
+            case REPLY_TAKEN ->
+                "the client's port has a connection to the same target through another listener; another client port would work";
+            case TARGET_FULL -> "the client's possible targets have reached :max-connections";
+            case SOURCE_LIMITED -> "the client has exceeded :rate-limits :per-source";
+            case TARGET_LIMITED -> "the target has exceeded :rate-limits :per-backend";
+            case NO_SOURCE_PORT -> Failure.NO_PORT.meaning();
+            case UNROUTABLE -> "this host has no route to the target, or no address of its own on that route";
+            case NO_ROUTE -> "this host has no route to the target";
+            case LINK_UNREACHABLE -> "the interface of the link-local target is gone";
+            case FORWARDING_OFF -> "forwarding is switched off on the client's interface; see 'weir doctor'";
+            default -> null;
+        };
     }
 
     Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
@@ -106,7 +107,9 @@ final class Explainer {
         status.filter(_ -> prediction.choice() != Choice.RECORD).ifPresent(this::addRoute);
         if (isRefused()) {
             target.ifPresent(chosen -> step("target", chosen));
-            step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
+            String text =
+                    Objects.requireNonNullElse(describeRefusal(reason), "see /usr/share/doc/weir/docs/reasons.md");
+            step("refused", reason.text() + ": " + text);
         } else {
             addTarget(target.orElse(""), shares, proxy);
             step("source", "the target sees " + describeSource(proxy));
@@ -117,7 +120,7 @@ final class Explainer {
         return new Explanation(
                 proxy.map(Proxy::name),
                 target.filter(_ -> !isRefused() && shares.size() < 2),
-                prediction.reason().filter(_ -> isRefused()),
+                prediction.reason().filter(_ -> isRefused()).map(Reason::text),
                 shares,
                 prediction.source().map(Explainer::text),
                 prediction.hop().map(hop -> hop.address().toString()),
@@ -133,7 +136,8 @@ final class Explainer {
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();
-        return prediction.isRefused() && (!isOneOfSeveral || REFUSALS_FOR_ALL_TARGETS.contains(reason));
+        boolean isUndeliverable = reason.verdict() == Reason.Verdict.DROPPED || UNSERVED.contains(reason);
+        return isUndeliverable && (!isOneOfSeveral || REFUSALS_FOR_ALL_TARGETS.contains(reason));
     }
 
     private boolean isChosenByClient() {
@@ -183,7 +187,7 @@ final class Explainer {
     }
 
     private void addRoute(ProxyStatus status) {
-        boolean isDenied = reason.equals(ReasonCodes.DENIED);
+        boolean isDenied = reason == Reason.DENIED;
         addAccessRule(status.proxy(), isDenied);
         if (isDenied) {
             return;
@@ -267,7 +271,7 @@ final class Explainer {
         if (proxy.flatMap(Proxy::directReturn).isPresent()) {
             return "the client, and must have " + question.vip().address() + " to reply directly";
         }
-        boolean isLocal = reason.equals(ReasonCodes.LOCAL_TARGET);
+        boolean isLocal = reason == Reason.LOCAL_TARGET;
         return "the client, and " + (isLocal ? "runs on this host" : "must reply through this host");
     }
 
@@ -276,13 +280,14 @@ final class Explainer {
                 .hop()
                 .map(next -> next.address() + " by " + next.interfaceName())
                 .orElse("by the kernel");
-        if (REFUSALS.containsKey(reason)) {
+        String refusal = describeRefusal(reason);
+        if (refusal != null) {
             step("next hop", hop);
-            step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason));
-        } else if (reason.equals(ReasonCodes.NO_NEIGHBOUR)) {
+            step("refused", "at " + target + " by " + reason.text() + ": " + refusal);
+        } else if (reason == Reason.NO_NEIGHBOUR) {
             step("next hop", hop + "; its MAC address is not known yet, or it does not answer ARP");
         } else {
-            step("next hop", reason.isEmpty() ? hop : hop + "; " + reason);
+            step("next hop", reason == Reason.NONE ? hop : hop + "; " + reason.text());
         }
     }
 

@@ -4,6 +4,7 @@ package io.weir.stats.diagnosis;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.stats.Reason;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -14,7 +15,6 @@ import java.util.Optional;
  * @param proxy the proxy's ID; empty if no listener matches
  * @param target the target; empty if none was chosen
  * @param reason why the data path would drop the packets or pass them to the kernel's stack
- * @param isRefused whether the connection would fail to reach a target
  * @param sniRoute the name of the matching SNI route
  * @param slots the number of slots that each target has in the Maglev table, by target index
  * @param source the translated source that the target sees; its port is 0 until a flow record exists
@@ -22,8 +22,7 @@ import java.util.Optional;
 public record Prediction(
         Optional<Integer> proxy,
         Optional<Flow.Peer> target,
-        Optional<String> reason,
-        boolean isRefused,
+        Optional<Reason> reason,
         Optional<String> sniRoute,
         Choice choice,
         Map<Integer, Integer> slots,

@@ -91,7 +91,6 @@ class ExplainerTest {
                     Optional.of(0),
                     Optional.of(peer("10.0.0.1", 80)),
                     Optional.empty(),
-                    false,
                     Optional.empty(),
                     choice,
                     Map.of(0, 3, 1, 1),
