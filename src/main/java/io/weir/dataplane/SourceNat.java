@@ -74,8 +74,8 @@ final class SourceNat {
     }
 
     /**
-     * Updates {@link #crossesFamilies}. After a restart, call this for every listener before {@link #startRouting},
-     * which would otherwise clear the source addresses of the targets on this host.
+     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
+     * {@link #startRouting}, which would otherwise clear the source addresses of the targets on this host.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

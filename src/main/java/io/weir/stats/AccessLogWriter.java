@@ -111,7 +111,7 @@ final class AccessLogWriter implements AutoCloseable {
         return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(cause -> file.path() + ": " + cause));
     }
 
-    /** Also called outside the writer's thread, because an unresponsive disk may block that thread. */
+    /** Reads the count of dropped lines itself, because an unresponsive disk may block the writer's thread. */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = ended.lost();
         if (lost != lostBefore) {
@@ -247,7 +247,7 @@ final class AccessLogWriter implements AutoCloseable {
      * Reports the lines that could not be written to the access log.
      *
      * @param lines the number of lines lost since the process started. Changing the log settings does not reset it
-     * @param reason cause lines are being lost now, with the file's path and what to do. Present while the file cannot be
+     * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
      *     written, and for a minute after the buffer overflowed.
      */
     public record AccessLogLoss(long lines, Optional<String> reason) {

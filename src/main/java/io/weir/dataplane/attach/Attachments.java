@@ -45,7 +45,7 @@ public final class Attachments {
     /** A request to attach to an interface, with the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
-    /** What decides whether a driver accepts XDP: the MTU, {@link NetworkInterfaces#offloads} and a bond's members. */
+    /** The properties of a NIC that decide whether its driver accepts XDP. Only a bond has members. */
     private record Nic(int mtu, int offloads, Set<Integer> members) {
 
         static Nic of(HostLinks host, NetworkLink link) {

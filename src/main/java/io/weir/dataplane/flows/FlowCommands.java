@@ -51,7 +51,7 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** Asks the data path to delete the flows. A deletion by Java could race with a packet, and be counted twice. */
+    /** Asks the data path to delete the flows. If Java raced with a packet, a flow's end could be counted twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             int protocol = flow.protocol().number();

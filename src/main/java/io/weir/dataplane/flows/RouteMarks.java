@@ -60,8 +60,10 @@ public final class RouteMarks {
                 if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
                     // Also compare the sequence number offsets, because a newer connection may have reused the ports.
                     Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
-                    table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy)
-                            .ifPresent(copy -> to.put(copy.place(), mark));
+                    table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy).ifPresent(copy -> {
+                        place.set(JAVA_INT, 0, copy.place());
+                        to.update(place, mark);
+                    });
                 }
                 return true;
             });

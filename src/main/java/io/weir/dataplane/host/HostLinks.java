@@ -168,7 +168,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     static boolean takesFrames(String driver, boolean runsNative) {
-        // False for veth: Weir cannot check whether the other end has XDP or GRO enabled, which redirects need.
+        // A veth accepts redirects only if its other end has XDP or GRO. Weir cannot check that, so veth is not listed.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
     }
 }

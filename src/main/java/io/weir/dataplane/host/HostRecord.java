@@ -92,7 +92,10 @@ public final class HostRecord {
         return pinPath;
     }
 
-    /** Throws if the data path is attached in another network namespace. Empties an obsolete file. */
+    /**
+     * Throws if the data path is attached in another network namespace. If the file names another namespace in which
+     * nothing is attached any more, empties the file.
+     */
     public void requireHere(PinDirectory pins) {
         if (namespace().filter(here()::equals).isPresent()) {
             return;

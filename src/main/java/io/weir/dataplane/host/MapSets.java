@@ -39,7 +39,7 @@ public record MapSets(Path root) {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the set with this build's layouts. During a migration, that is the migration's destination. */
+    /** Returns the set with this build's layouts: {@code HASH_next} if it exists, otherwise {@code HASH}. */
     public Optional<Path> own() {
         return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }

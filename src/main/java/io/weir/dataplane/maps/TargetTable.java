@@ -93,8 +93,9 @@ public final class TargetTable {
         }
         IpAddress address = Addresses.read(value, Target.ADDRESS, Target.FAMILY);
         int index = Target.INTERFACE.getInt(value);
-        String zone = index == 0 ? null : NetworkInterfaces.name(index).orElse("if" + index);
-        return Optional.of(new Endpoint(address, Optional.ofNullable(zone), Target.PORT.getInt(value)));
+        Optional<String> zone =
+                index == 0 ? Optional.empty() : NetworkInterfaces.name(index).or(() -> Optional.of("if" + index));
+        return Optional.of(new Endpoint(address, zone, Target.PORT.getInt(value)));
     }
 
     private static int zone(Endpoint endpoint) {

@@ -132,13 +132,14 @@ public final class BpfMap implements AutoCloseable {
     /** @param flags {@link #ANY} to create or replace the entry, or {@link #NO_EXIST} to only create it */
     public void update(MemorySegment key, MemorySegment value, long flags) {
         requireValue(value);
+        int result;
         try {
-            int result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
-            if (result < 0) {
-                throw failed("writing", result);
-            }
+            result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
         } catch (Throwable t) {
             throw rethrow(t);
+        }
+        if (result < 0) {
+            throw failed("writing", result);
         }
     }
 
