@@ -13,13 +13,13 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
+import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.OwnFlowTable;
 import io.weir.dataplane.flows.ProxyNames;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
@@ -137,7 +137,7 @@ final class WeirTables implements AutoCloseable {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
         return new OwnFlowTable(
-                objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
+                objects, new FlowCommandCodec(new Jiffies(wire.hz()), new ProxyNames(() -> proxies)), own);
     }
 
     /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */
@@ -190,7 +190,7 @@ final class WeirTables implements AutoCloseable {
 
     /** Prepares the tables for full NAT. Registers {@code count} source addresses, with IDs starting at 1. */
     void addSources(Addresses servers, int count) {
-        PortIndex.create(objects.maps(), sizes);
+        PortIndex.create(objects, sizes);
         try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS))) {
             settings.writeSourcePorts(Addresses.FIRST_CLIENT_PORT, 1 << Addresses.PORT_BITS);
         }

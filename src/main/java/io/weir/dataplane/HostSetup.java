@@ -11,7 +11,6 @@ import io.weir.engine.image.ServiceOptions;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +40,7 @@ final class HostSetup {
         this.attachments = loaded.attachments();
         this.settingsTable = settingsTable;
         this.tables = tables;
-        this.sysctls = new Sysctls(loaded.record());
+        this.sysctls = new Sysctls(loaded.record(), LOG::info);
         this.stacked = new StackedDevices(sysctls);
     }
 
@@ -56,8 +55,8 @@ final class HostSetup {
     /** Stops XDP redirects first, because many drivers accept them only while an XDP program is attached. */
     void detach(String name) {
         stopRedirects(name);
-        log(sysctls.closeLocalnet(Optional.of(name)));
-        log(stacked.closeLocalnet(name));
+        sysctls.closeLocalnet(Optional.of(name));
+        stacked.closeLocalnet(name);
         attachments.detach(name);
         refresh();
     }
@@ -119,19 +118,19 @@ final class HostSetup {
     }
 
     private void prepareStacked() {
-        log(stacked.prepare(attachments.names(), forwards(), hasIpv6Target, needsLocalnet()));
+        stacked.prepare(attachments.names(), forwards(), hasIpv6Target, needsLocalnet());
     }
 
     /** Call this before attaching the data path, so that the first packet can be forwarded. */
     private void enableForwarding(String name) {
         if (forwards()) {
-            log(sysctls.forwardIpv4(name));
+            sysctls.forwardIpv4(name);
         }
         if (forwards() && hasIpv6Target) {
-            log(sysctls.forwardIpv6(name));
+            sysctls.forwardIpv6(name);
         }
         if (name.equals(Sysctls.LOOPBACK)) {
-            log(sysctls.acceptLocal());
+            sysctls.acceptLocal();
         }
     }
 
@@ -141,11 +140,7 @@ final class HostSetup {
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {
-            log(sysctls.routeLocalnet(name));
+            sysctls.routeLocalnet(name);
         }
-    }
-
-    private void log(List<String> lines) {
-        lines.forEach(line -> LOG.info("{}", line));
     }
 }

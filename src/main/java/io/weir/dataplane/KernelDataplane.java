@@ -20,7 +20,6 @@ import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTargets;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.KernelErrors;
-import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.CheckTable;
 import io.weir.dataplane.maps.ConfigTables;
@@ -82,26 +81,26 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         this.loaded = loaded;
         this.objects = loaded.objects();
         BpfMap flows = objects.map(MapShape.FLOWS);
-        this.tables = new ConfigTables(objects::map, () -> FlowTable.sourceNumbers(flows));
-        this.counters = new Counters(objects::map);
+        this.tables = new ConfigTables(objects, () -> FlowTable.sourceNumbers(flows));
+        this.counters = new Counters(objects);
         tables.begin(filter -> {
             if (counters.expiry().flows() > 0) {
                 FlowTable.addVips(flows, filter);
             }
         });
         this.commands = new FlowCommands(objects);
-        this.halfOpen = new HalfOpenTargets(flows, counters, loaded.jiffies(), commands::now, System::nanoTime);
+        this.halfOpen = new HalfOpenTargets(objects, loaded.jiffies(), commands::now, System::nanoTime);
         tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {
             ShadowTable.forgetAll(objects, commands, loaded.jiffies());
         }
-        this.hostTables = new HostTables(objects::map);
+        this.hostTables = new HostTables(objects);
         this.host = new HostSetup(settings, loaded, tables.settings(), hostTables);
-        this.lost = new LostFrames(objects::map);
+        this.lost = new LostFrames(objects);
         this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, objects);
         fragmentLoop.open();
-        this.sniRouting = new SniRouting(objects, new PinDirectory(settings.pinPath()), record);
-        this.shadowTargets = new ShadowTargets(objects::map, tables.targets());
+        this.sniRouting = new SniRouting(objects, record);
+        this.shadowTargets = new ShadowTargets(objects, tables.targets());
         this.sourceNat = new SourceNat(objects, tables, Sizes.of(settings), record);
         if (!settings.control().cluster().enabled()) {
             shareSourcePorts(0, 1);
@@ -321,7 +320,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     private FlowTable flowTable() {
         Optional<BpfMap> marks = Optional.ofNullable(objects.maps().get(MapShape.ROUTE_MARKS));
-        return new FlowTable(objects::map, tables.settings(), marks);
+        return new FlowTable(objects, tables.settings(), marks);
     }
 
     @Override
@@ -341,7 +340,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /** Opens the stream of failed connections, for one reader. The stream must be closed before this object. */
     public KernelFailures failures(IndexLookup names) {
-        return KernelErrors.translate(() -> new KernelFailures(objects::map, loaded.jiffies(), names));
+        return KernelErrors.translate(() -> new KernelFailures(objects, loaded.jiffies(), names));
     }
 
     /** Returns a thread-safe helper for {@code weir explain} and packet traces. Close it before this object. */
@@ -358,7 +357,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /** Returns this node's own flows, for replication to peers. {@link ProxyNames} explains the supplier's contract. */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(objects::map, loaded.jiffies(), new ProxyNames(proxyNames), counters, commands);
+        return new OwnFlowTable(objects, new FlowCommandCodec(loaded.jiffies(), new ProxyNames(proxyNames)), commands);
     }
 
     @Override

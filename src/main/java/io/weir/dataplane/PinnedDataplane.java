@@ -59,14 +59,14 @@ public final class PinnedDataplane implements AutoCloseable {
     /** Reads the configuration from the maps. Interface attachments in another network namespace are left out. */
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
-        TcHook tc = new TcHook(pins, record, TcHook.Kind.ofKernel());
+        TcHook tc = new TcHook(record, TcHook.Kind.ofKernel());
         return KernelErrors.translate(
-                () -> tables.read(record.elsewhere(pins).isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
+                () -> tables.read(record.elsewhere().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
     }
 
     /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */
     public Optional<String> elsewhere() {
-        return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere(pins));
+        return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere());
     }
 
     /** Returns the data path's counters, which can be read until this object is closed. */

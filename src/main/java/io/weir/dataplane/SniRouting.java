@@ -19,9 +19,9 @@ final class SniRouting {
     private volatile Optional<String> refusal = Optional.empty();
 
     /** Starts SNI routing at once if the SNI maps of an earlier Weir process still exist. */
-    SniRouting(BpfObjects objects, PinDirectory pins, HostRecord record) {
+    SniRouting(BpfObjects objects, HostRecord record) {
         this.objects = objects;
-        this.pins = pins;
+        this.pins = record.pins();
         this.tickLoop = new PacketDelayLoop(PacketDelayLoop.Use.TICK, record, objects);
         if (objects.maps().containsKey(MapShape.HELLOS)) {
             start();

@@ -70,7 +70,7 @@ final class SourceNat {
         this.tables = tables;
         this.sizes = sizes;
         this.record = record;
-        this.sysctls = new Sysctls(record);
+        this.sysctls = new Sysctls(record, LOG::info);
     }
 
     /**
@@ -97,7 +97,7 @@ final class SourceNat {
         if (!hasPorts) {
             choosePorts();
             startRouting();
-            PortIndex.create(objects.maps(), sizes);
+            PortIndex.create(objects, sizes);
             hasPorts = true;
         }
     }
@@ -108,7 +108,7 @@ final class SourceNat {
      */
     synchronized void createPortIndex() {
         try {
-            PortIndex.create(objects.maps(), sizes);
+            PortIndex.create(objects, sizes);
         } catch (KernelException failed) {
             LOG.warn(
                     "cannot create the index of source ports, so peers' full NAT connections are not replicated here: {}; free memory, or lower :max-connections",
@@ -188,9 +188,9 @@ final class SourceNat {
         int freePorts = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
         if (freePorts >= MIN_PORTS) {
             tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, freePorts);
-            sysctls.releasePorts().forEach(change -> LOG.info("{}", change));
+            sysctls.releasePorts();
         } else {
-            sysctls.reservePorts(RESERVED).forEach(change -> LOG.info("{}", change));
+            sysctls.reservePorts(RESERVED);
             tables.settings().writeSourcePorts(RESERVED.first(), RESERVED.last() - RESERVED.first() + 1);
         }
     }

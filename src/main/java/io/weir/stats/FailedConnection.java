@@ -24,7 +24,8 @@ public record FailedConnection(
         Optional<Flow.Peer> target,
         Failure failure,
         Optional<Reason> detail,
-        boolean isPending) {
+        boolean isPending)
+        implements FailureLog.Entry {
 
     public Optional<String> reason() {
         return detail.map(Reason::text);

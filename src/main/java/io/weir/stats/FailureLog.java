@@ -22,9 +22,7 @@ public final class FailureLog implements AutoCloseable {
     /** How many failures are kept for each kind. Separate limits keep a flood of one kind from evicting the others. */
     static final int KEPT = 1000;
 
-    sealed interface Entry {}
-
-    record Failed(FailedConnection connection) implements Entry {}
+    sealed interface Entry permits FailedConnection, Omitted {}
 
     /** A log entry that gives the number of failed connections that were not logged, because there were too many. */
     record Omitted(Instant time, long connections) implements Entry {}
@@ -54,7 +52,7 @@ public final class FailureLog implements AutoCloseable {
                 kept.removeFirst();
             }
             kept.addLast(connection);
-            entries.tell(new Failed(connection));
+            entries.tell(connection);
         });
     }
 

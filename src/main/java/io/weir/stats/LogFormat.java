@@ -36,7 +36,7 @@ final class LogFormat {
     /** Formats a failed connection with the same fields as a closed connection, so one log parser can read both. */
     static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
         return entry -> switch (entry) {
-            case FailureLog.Failed failed -> format(Line.of(failed.connection()), format, zone);
+            case FailedConnection failed -> format(Line.of(failed), format, zone);
             case FailureLog.Omitted omitted -> format(Line.of(omitted), format, zone);
         };
     }

@@ -11,7 +11,6 @@ import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.host.MapSets;
-import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
@@ -105,8 +104,7 @@ class HalfOpenTargetsTest {
     }
 
     private HalfOpenTargets halfOpenTargets(LongSupplier jiffies, LongSupplier nanoseconds) {
-        return new HalfOpenTargets(
-                maps.get(MapShape.FLOWS), new Counters(maps::get), Jiffies.FASTEST, jiffies, nanoseconds);
+        return new HalfOpenTargets(maps::get, Jiffies.FASTEST, jiffies, nanoseconds);
     }
 
     /** Counts the half-open flows as if they had been idle for the given duration. */

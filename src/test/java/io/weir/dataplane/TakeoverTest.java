@@ -169,9 +169,9 @@ class TakeoverTest extends TakeoverFixture {
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             conversations.getLast().hangUp();
             conversations.get(step == Step.COPIED ? 0 : 1).hangUp();
-            long closed = Counters.jiffies(expiry);
-            TrafficLab.await(() ->
-                    Counters.jiffies(expiry) - closed > 2L * settings.jiffies().hz());
+            long closed = new Counters(_ -> expiry).jiffies();
+            TrafficLab.await(() -> new Counters(_ -> expiry).jiffies() - closed
+                    > 2L * settings.jiffies().hz());
         } catch (Exception failed) {
             throw new AssertionError("flows that end after " + step, failed);
         }
@@ -222,7 +222,7 @@ class TakeoverTest extends TakeoverFixture {
                     SettingsTable settings = new SettingsTable(map)) {
                 int until = memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
                 assertThat(until == 0
-                                || until - (int) Counters.jiffies(expiry)
+                                || until - (int) new Counters(_ -> expiry).jiffies()
                                         <= (NodeAbi.EXPIRY_PAUSE_SECONDS + 1)
                                                 * settings.jiffies().hz())
                         .as("the expiry pause of " + set)

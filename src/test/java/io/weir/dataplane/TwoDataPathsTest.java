@@ -7,7 +7,6 @@ import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.host.DataPathLocations;
 import io.weir.dataplane.host.HostRecord;
-import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.engine.DataplaneException;
@@ -218,7 +217,7 @@ class TwoDataPathsTest {
     /** Whether the data path is attached to {@code front0} of {@code lb}. */
     private boolean isAttached(int number, TcHook.Kind kind) throws Exception {
         return inside("lb", () -> {
-            TcHook hook = new TcHook(new PinDirectory(pins.get(number)), new HostRecord(pins.get(number)), kind);
+            TcHook hook = new TcHook(new HostRecord(pins.get(number)), kind);
             return hook.isAttached("front0", NetworkInterfaces.index("front0").orElseThrow(), TcDirection.INGRESS);
         });
     }

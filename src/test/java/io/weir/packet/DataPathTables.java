@@ -141,7 +141,7 @@ public final class DataPathTables implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment expiry = expiry(arena);
             NodeAbi.Expiry.FLOWS.set(expiry, flows);
-            NodeAbi.Expiry.DATAGRAMS.set(expiry, 0);
+            NodeAbi.Expiry.LAYOUT.field("datagrams").set(expiry, 0);
             map(MapShape.EXPIRY).update(Installation.number(0, arena), expiry);
         }
     }
@@ -181,7 +181,7 @@ public final class DataPathTables implements AutoCloseable {
             // In a UDP flow, this field holds the time at which the target's availability was last checked.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
-        earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
+        earlier(FlowAbi.Flow.LAYOUT.field("hop_checked"), flow, jiffies / MOMENT);
     }
 
     /**
@@ -275,7 +275,10 @@ public final class DataPathTables implements AutoCloseable {
         BpfMap counters = map(MapShape.TARGET_COUNTERS);
         TargetArrays.rewrite(counters, value -> {
             for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
-                earlier(TargetAbi.TargetCounters.HOP_CHECKED, value.asSlice(cpu * counters.cpuStride()), jiffies);
+                earlier(
+                        TargetAbi.TargetCounters.LAYOUT.field("hop_checked"),
+                        value.asSlice(cpu * counters.cpuStride()),
+                        jiffies);
             }
         });
     }

@@ -1,5 +1,6 @@
 package io.weir.packet;
 
+import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ServiceAbi;
@@ -220,7 +221,7 @@ final class Installation implements AutoCloseable {
 
     private void groups(Setup setup, Arena arena) {
         int offset = 1;
-        MemorySegment slice = ServiceAbi.Group.LAYOUT.allocate(arena);
+        MemorySegment slice = Layout.of("group").allocate(arena);
         for (int group = 0; group < Setup.GROUPS; group++) {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
@@ -229,8 +230,8 @@ final class Installation implements AutoCloseable {
                 // Test tables are smaller, so repeat each slot: [A, B] becomes [A, A, ..., B, B, ...]. Every flow still
                 // gets the same target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
-                ServiceAbi.Group.OFFSET.set(slice, offset);
-                ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
+                Layout.of("group").field("offset").set(slice, offset);
+                Layout.of("group").field("size").set(slice, slots.size() * times);
                 List<Integer> taking = of.members(setup, true);
                 List<Integer> others = of.members(setup, false);
                 List<Integer> list = new ArrayList<>(List.of(taking.size(), others.size()));

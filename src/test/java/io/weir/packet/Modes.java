@@ -70,7 +70,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
     }
 
     void write(BpfObjects objects, Surroundings surroundings) {
-        PortIndex.create(objects.maps(), new Sizes(1));
+        PortIndex.create(objects, new Sizes(1));
         SourceTable numbers = new SourceTable(objects::map);
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = objects.map(MapShape.SETTINGS).map()) {

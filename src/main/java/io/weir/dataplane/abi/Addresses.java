@@ -1,5 +1,6 @@
 package io.weir.dataplane.abi;
 
+import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -45,6 +46,10 @@ public final class Addresses {
                 family,
                 field.get(struct, 0) << 32 | field.get(struct, 1),
                 field.get(struct, 2) << 32 | field.get(struct, 3));
+    }
+
+    public static Flow.Peer peer(MemorySegment struct, Field address, Field port, IpAddress.Family family) {
+        return new Flow.Peer(read(struct, address, family), port.getInt(struct));
     }
 
     public static int number(IpAddress.Family family) {

@@ -55,7 +55,6 @@ public final class FlowAbi {
         public static final Field SOURCE_PORT = LAYOUT.field("source_port");
         public static final Field SOURCE = LAYOUT.field("source");
         public static final Field MODE = LAYOUT.field("mode");
-        public static final Field HOP_CHECKED = LAYOUT.field("hop_checked");
         public static final Field ANSWERED = LAYOUT.field("answered");
         public static final Field SCALES = LAYOUT.field("scales");
         static final Field PROXY = LAYOUT.field("proxy");

@@ -91,8 +91,6 @@ public final class NodeAbi {
     public static final class WaitingLine {
         public static final Layout LAYOUT = Layout.of("waiting_line");
         public static final Field INTERFACE = LAYOUT.field("interface");
-        public static final Field FRAGMENTS = LAYOUT.field("fragments");
-        public static final Field SEEN = LAYOUT.field("seen");
 
         private WaitingLine() {}
     }
@@ -170,7 +168,6 @@ public final class NodeAbi {
     public static final class Expiry {
         public static final Layout LAYOUT = Layout.of("expiry");
         public static final Field FLOWS = LAYOUT.field("flows");
-        public static final Field DATAGRAMS = LAYOUT.field("datagrams");
         public static final Field EXPIRED = LAYOUT.field("expired");
         public static final Field SLICES = LAYOUT.field("slices");
         public static final Field ROUNDS = LAYOUT.field("rounds");

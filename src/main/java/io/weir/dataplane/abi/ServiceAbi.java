@@ -67,15 +67,6 @@ public final class ServiceAbi {
         private Route() {}
     }
 
-    /** The position of a group's Maglev table in the map {@code slots}. */
-    public static final class Group {
-        public static final Layout LAYOUT = Layout.of("group");
-        public static final Field OFFSET = LAYOUT.field("offset");
-        public static final Field SIZE = LAYOUT.field("size");
-
-        private Group() {}
-    }
-
     /** The key of an SNI route: a proxy and a TLS server name. The value is a {@link Route}. */
     public static final class SniKey {
         public static final Layout LAYOUT = Layout.of("sni_key");

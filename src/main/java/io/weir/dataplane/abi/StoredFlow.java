@@ -19,7 +19,7 @@ public final class StoredFlow {
     /** How many low bits of {@link #place} hold a record's index within its bucket. See {@code bpf/flow/table.h}. */
     static final int WAY_BITS = 5;
 
-    private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
+    public static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
     private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;
 
@@ -168,7 +168,11 @@ public final class StoredFlow {
 
     /** Returns the encoded {@link Tunnel}, or 0. Only DSR flows have one, stored in the field {@code client_hop}. */
     public int tunnel() {
-        return (getByte(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
+        return hasMode(FlowAbi.MODE_DSR) ? getInt(FlowAbi.Flow.CLIENT_HOP) : 0;
+    }
+
+    public boolean hasMode(int anyOfBits) {
+        return (getByte(FlowAbi.Flow.MODE) & anyOfBits) != 0;
     }
 
     /**

@@ -45,7 +45,6 @@ public final class TargetAbi {
         public static final Field CONNECTIONS = LAYOUT.field("connections");
         public static final Field ACTIVE = LAYOUT.field("active");
         public static final Field HALF_OPEN = LAYOUT.field("half_open");
-        public static final Field HOP_CHECKED = LAYOUT.field("hop_checked");
         public static final Field SYNS = LAYOUT.field("syns");
         public static final Field HANDSHAKES = LAYOUT.field("handshakes");
         public static final Field HANDSHAKE_RESETS = LAYOUT.field("handshake_resets");

@@ -1,6 +1,7 @@
 package io.weir.dataplane.attach;
 
 import io.weir.dataplane.host.HostLinks;
+import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.LinkName;
 import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
@@ -16,7 +17,6 @@ import io.weir.linux.net.NetworkLink;
 import io.weir.model.Settings.XdpMode;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -53,11 +53,11 @@ public final class Attachments {
         }
     }
 
-    public Attachments(PinDirectory pins, TcHook tc, OwnedInterfaces owned, BpfObjects objects) {
-        this.pins = pins;
-        this.tc = tc;
+    public Attachments(HostRecord record, TcHook.Kind kind, BpfObjects objects) {
+        this.pins = record.pins();
+        this.tc = new TcHook(record, kind);
         this.xdp = new XdpHook(pins, objects);
-        this.owned = owned;
+        this.owned = new OwnedInterfaces(record);
         this.objects = objects;
         this.status = new AttachmentStatus(tc);
     }
@@ -132,14 +132,14 @@ public final class Attachments {
      * @param replaced called after each hook is replaced
      */
     public void replacePrograms(Set<String> listening, Runnable replaced) {
-        List<Map.Entry<String, Image.Hook>> order = read().entrySet().stream()
-                .sorted(Comparator.comparing(entry -> listening.contains(entry.getKey())))
-                .toList();
-        order.forEach(entry -> {
-            replaceXdp(entry.getKey(), entry.getValue(), replaced);
-            replaceTc(entry.getKey(), entry.getValue(), TcDirection.INGRESS, replaced);
+        Comparator<String> listeningLast = Comparator.comparing(listening::contains);
+        Map<String, Image.Hook> hooks = new TreeMap<>(listeningLast.thenComparing(Comparator.naturalOrder()));
+        hooks.putAll(read());
+        hooks.forEach((name, hook) -> {
+            replaceXdp(name, hook, replaced);
+            replaceTc(name, hook, TcDirection.INGRESS, replaced);
         });
-        order.forEach(entry -> replaceTc(entry.getKey(), entry.getValue(), TcDirection.EGRESS, replaced));
+        hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, replaced));
     }
 
     /** Loads the programs that {@link #replacePrograms} needs, so that a verifier error occurs before any change. */

@@ -27,27 +27,26 @@ public final class Detach {
 
     /** Returns one message for each object that was removed and each setting that was restored. */
     public static List<String> everythingUnder(Path pinPath) {
-        PinDirectory pins = new PinDirectory(pinPath);
         HostRecord record = new HostRecord(pinPath);
+        PinDirectory pins = record.pins();
         OwnedInterfaces owned = new OwnedInterfaces(record);
         List<String> done = new ArrayList<>();
+        Sysctls sysctls = new Sysctls(record, done::add);
         return KernelErrors.translate(() -> {
             if (pins.exists()) {
                 pins.requireUsable();
             }
-            record.requireHere(pins);
-            done.addAll(new Sysctls(record).closeLocalnet(Optional.empty()));
-            if (pins.exists()) {
-                pins.links().forEach((name, pin) -> {
-                    PinDirectory.detachLink(pin);
-                    done.add("detached " + name.fileName());
-                });
-            }
+            record.requireHere();
+            sysctls.closeLocalnet(Optional.empty());
+            pins.links().forEach((name, pin) -> {
+                PinDirectory.detachLink(pin);
+                done.add("detached " + name.fileName());
+            });
             owned.present().forEach((name, index) -> detachFilters(name, index, done));
             removeClsact(record, done);
-            done.addAll(DelayInterfaces.remove(record));
+            DelayInterfaces.removeAll(record, done::add);
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
-            done.addAll(new Sysctls(record).restore());
+            sysctls.restore();
             releaseNextHops(record, done);
             owned.releaseAll();
             record.close();

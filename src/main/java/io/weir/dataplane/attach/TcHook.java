@@ -43,8 +43,8 @@ public final class TcHook {
         }
     }
 
-    public TcHook(PinDirectory pins, HostRecord record, Kind kind) {
-        this.pins = pins;
+    public TcHook(HostRecord record, Kind kind) {
+        this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
         // Earlier Weir versions did not detect a backported TCX, and attached filters instead. If such filters exist,

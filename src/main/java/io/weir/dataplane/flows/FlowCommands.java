@@ -46,7 +46,11 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     public <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill) {
-        Batch<T> batch = batch(fill, (_, _) -> {});
+        runAll(items, fill, (_, _) -> {});
+    }
+
+    <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
+        Batch<T> batch = batch(fill, results);
         items.forEach(batch::add);
         batch.run();
     }

@@ -25,26 +25,22 @@ record FlowEndpoints(MemorySegment struct) {
     }
 
     Flow.Peer client() {
-        return peer(FlowEnds.CLIENT, FlowEnds.CLIENT_PORT, family());
+        return Addresses.peer(struct, FlowEnds.CLIENT, FlowEnds.CLIENT_PORT, family());
     }
 
     Flow.Peer vip() {
-        return peer(FlowEnds.VIP, FlowEnds.VIP_PORT, family());
+        return Addresses.peer(struct, FlowEnds.VIP, FlowEnds.VIP_PORT, family());
     }
 
     Optional<Flow.Peer> target() {
         IpAddress.Family family = Addresses.family(FlowEnds.TARGET_FAMILY.getInt(struct));
         return FlowEnds.TARGET_PORT.getInt(struct) == 0
                 ? Optional.empty()
-                : Optional.of(peer(FlowEnds.TARGET, FlowEnds.TARGET_PORT, family));
+                : Optional.of(Addresses.peer(struct, FlowEnds.TARGET, FlowEnds.TARGET_PORT, family));
     }
 
     Optional<Integer> proxy() {
         return Optional.of(FlowEnds.PROXY.getInt(struct)).filter(number -> number != DiagnosisAbi.NO_PROXY);
-    }
-
-    Flow.Peer peer(Field address, Field port, IpAddress.Family family) {
-        return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
     /** Reads a reason code from a field of the enclosing C struct, whose first member is {@code struct flow_ends}. */

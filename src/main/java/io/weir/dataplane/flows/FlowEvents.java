@@ -28,8 +28,6 @@ import java.util.function.Consumer;
 /** Reads flow events directly from the BPF ring buffer. */
 public final class FlowEvents implements EventSource {
 
-    private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
-
     private final RingBuffer ring;
     private final InterruptiblePoll poll;
     private final Jiffies jiffies;
@@ -60,8 +58,8 @@ public final class FlowEvents implements EventSource {
         return new RawEvent(
                 Event.TIME.get(record),
                 Protocol.ofNumber(Event.PROTOCOL.getInt(record)),
-                new Flow.Peer(Addresses.read(record, Event.CLIENT, family), Event.CLIENT_PORT.getInt(record)),
-                new Flow.Peer(Addresses.read(record, Event.VIP, family), Event.VIP_PORT.getInt(record)),
+                Addresses.peer(record, Event.CLIENT, Event.CLIENT_PORT, family),
+                Addresses.peer(record, Event.VIP, Event.VIP_PORT, family),
                 Event.PROXY.getInt(record),
                 Event.TARGET.getInt(record),
                 StoredFlow.splice(Event.OFFSET.getInt(record), Event.SCALES.getInt(record)),
@@ -123,7 +121,7 @@ public final class FlowEvents implements EventSource {
         if ((flags & FlowAbi.FLOW_RESET) != 0) {
             return Ending.RESET;
         }
-        return (flags & BOTH_FINS) == BOTH_FINS ? Ending.FIN : Ending.TIMEOUT;
+        return (flags & StoredFlow.BOTH_FINS) == StoredFlow.BOTH_FINS ? Ending.FIN : Ending.TIMEOUT;
     }
 
     @Override

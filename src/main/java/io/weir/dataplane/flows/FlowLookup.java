@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -13,7 +14,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Finds a record in the flow table by its client and VIP. Not thread-safe. */
@@ -26,11 +26,11 @@ public final class FlowLookup {
     private final StoredFlow record = new StoredFlow();
 
     /** @param arena holds the buffers, and must outlive this object */
-    public FlowLookup(Function<String, BpfMap> maps, Arena arena) {
-        this.table = maps.apply(MapShape.FLOWS);
+    public FlowLookup(BpfMaps maps, Arena arena) {
+        this.table = maps.map(MapShape.FLOWS);
         this.key = arena.allocate(ValueLayout.JAVA_INT);
         this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
-        MemorySegment settings = maps.apply(MapShape.SETTINGS).element(arena);
+        MemorySegment settings = maps.map(MapShape.SETTINGS).element(arena);
         this.places =
                 new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }

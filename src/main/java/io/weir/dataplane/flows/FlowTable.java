@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
 import io.weir.dataplane.abi.VipFilter;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.SourceTable;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
@@ -37,17 +37,16 @@ public final class FlowTable {
     /** The number of buckets that are read at once. Together they take 270 KB, and stay in a core's cache. */
     private static final int SLICE = 128;
 
-    private final Function<String, BpfMap> maps;
+    private final BpfMaps maps;
     private final Jiffies jiffies;
     private final boolean countsTraffic;
     private final Optional<BpfMap> marks;
 
     /**
-     * @param maps looks up a map by name; the caller closes the maps
      * @param settings shows whether per-flow counters are enabled; reading them costs one more lookup for each flow
      * @param marks the map {@code route_marks}, which exists only if the data path has had an SNI route
      */
-    public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
+    public FlowTable(BpfMaps maps, SettingsTable settings, Optional<BpfMap> marks) {
         this.maps = maps;
         this.jiffies = settings.jiffies();
         this.countsTraffic = settings.parameters().totals();
@@ -57,7 +56,7 @@ public final class FlowTable {
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+            walkRecords(maps.map(MapShape.FLOWS), stored -> {
                 Optional<TrackedFlow> flow = reader.read(stored);
                 return flow.isEmpty() || visitor.test(flow.get());
             });
@@ -67,7 +66,7 @@ public final class FlowTable {
     /** Visits the flows whose key matches the predicate {@code wanted}. Other records are not converted to flows. */
     public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+            walkRecords(maps.map(MapShape.FLOWS), stored -> {
                 if (stored.state().isConfirmed()
                         && wanted.test(
                                 new Cursor(stored.client(), stored.vip(), Protocol.ofNumber(stored.protocol())))) {
@@ -88,9 +87,9 @@ public final class FlowTable {
 
     /** Returns the age of each proxy's oldest flow. Includes closing flows, whose last packets still need NAT. */
     public Map<Integer, Duration> oldestFlows() {
-        long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+        long now = new Counters(maps).jiffies();
         Map<Integer, Duration> oldest = new HashMap<>();
-        walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+        walkRecords(maps.map(MapShape.FLOWS), stored -> {
             FlowState state = stored.state();
             if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
@@ -136,10 +135,10 @@ public final class FlowTable {
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
-                countsTraffic ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
+                countsTraffic ? Optional.of(new FlowTotals(maps.map(MapShape.TOTALS), arena)) : Optional.empty();
         private final Optional<RouteMarks> routes =
-                marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
-        private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
+                marks.map(map -> new RouteMarks(map, maps.map(MapShape.SNI_ROUTES), arena));
+        private final long now = new Counters(maps).jiffies();
         private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 
         /** Converts a record. Returns empty if the flow is half open, has ended, or is a replica of a peer's flow. */

@@ -3,7 +3,9 @@ package io.weir.dataplane.flows;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.stats.DataPathCounts.Place;
@@ -43,13 +45,13 @@ public final class HalfOpenTargets {
     private long lastReadNanos;
 
     /** @param clock the data path's clock, in jiffies */
-    public HalfOpenTargets(BpfMap table, Counters counters, Jiffies jiffies, LongSupplier clock, LongSupplier nanos) {
+    public HalfOpenTargets(BpfMaps maps, Jiffies jiffies, LongSupplier clock, LongSupplier nanos) {
         this.jiffies = jiffies;
         this.clock = clock;
         this.nanos = nanos;
         this.readAt = nanos.getAsLong() - FRESH_NANOS;
-        this.table = table;
-        this.counters = counters;
+        this.table = maps.map(MapShape.FLOWS);
+        this.counters = new Counters(maps);
     }
 
     /**
@@ -100,7 +102,7 @@ public final class HalfOpenTargets {
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
-        boolean hasHeader = (stored.get(FlowAbi.Flow.MODE) & (FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2)) != 0;
+        boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
         return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(ANSWER_TIME))
                 || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIME));
     }
@@ -111,6 +113,6 @@ public final class HalfOpenTargets {
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)
-                && (stored.get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) != 0;
+                && stored.hasMode(FlowAbi.MODE_DSR);
     }
 }

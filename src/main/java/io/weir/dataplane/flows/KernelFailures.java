@@ -7,8 +7,8 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
-import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.Protocol;
 import io.weir.stats.FailedConnection;
@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Reads the reports of failed connections that {@code bpf/flow/failure.h} writes. */
@@ -31,17 +30,16 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     /** A handshake still unfinished after this time is reported as failing. The client has resent its SYN by then. */
     private static final Duration PENDING_AFTER = Duration.ofMillis(1500);
 
-    private final Function<String, BpfMap> maps;
+    private final BpfMaps maps;
     private final Jiffies jiffies;
     private final IndexLookup names;
     private final RingBuffer ring;
 
-    /** @param maps looks up a map by name; the maps must outlive this object */
-    public KernelFailures(Function<String, BpfMap> maps, Jiffies jiffies, IndexLookup names) {
+    public KernelFailures(BpfMaps maps, Jiffies jiffies, IndexLookup names) {
         this.maps = maps;
         this.jiffies = jiffies;
         this.names = names;
-        this.ring = new RingBuffer(maps.apply(MapShape.FAILURES));
+        this.ring = new RingBuffer(maps.map(MapShape.FAILURES));
     }
 
     @Override
@@ -71,8 +69,8 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     @Override
     public List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit) {
         List<FailedConnection> found = new ArrayList<>();
-        long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
-        FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+        long now = new Counters(maps).jiffies();
+        FlowTable.walkRecords(maps.map(MapShape.FLOWS), stored -> {
             if (isWaiting(stored)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
                 FailedConnection connection = pending(stored, age);
@@ -89,7 +87,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0
-                        || (stored.get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) != 0);
+                        || stored.hasMode(FlowAbi.MODE_DSR));
     }
 
     private FailedConnection pending(StoredFlow stored, Duration age) {

@@ -77,7 +77,8 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         FlowEndpoints ends = new FlowEndpoints(answer);
         IpAddress.Family family =
                 ends.target().orElseGet(ends::client).address().family();
-        Flow.Peer source = ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
+        Flow.Peer source =
+                Addresses.peer(answer, DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
         return new Prediction(
                 ends.proxy(),
                 ends.target(),
@@ -111,16 +112,17 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     }
 
     private Optional<Prediction.Recorded> record(MemorySegment answer) {
+        FlowState state = FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer));
+        if (state == FlowState.NONE) {
+            return Optional.empty();
+        }
         int owner = DiagnosisAbi.Question.OWNER.getInt(answer);
-        return Optional.of(FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer)))
-                .filter(state -> state != FlowState.NONE)
-                .map(state -> new Prediction.Recorded(
-                        DiagnosisAbi.Question.IS_OVER.getInt(answer) != 0
-                                ? Prediction.Recorded.CLOSED
-                                : state.name().toLowerCase(Locale.ROOT),
-                        jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),
-                        jiffies.duration(DiagnosisAbi.Question.IDLE.get(answer)),
-                        owner == 0 ? Optional.empty() : ShadowOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));
+        boolean isClosed = DiagnosisAbi.Question.IS_OVER.getInt(answer) != 0;
+        return Optional.of(new Prediction.Recorded(
+                isClosed ? Prediction.Recorded.CLOSED : state.name().toLowerCase(Locale.ROOT),
+                jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),
+                jiffies.duration(DiagnosisAbi.Question.IDLE.get(answer)),
+                owner == 0 ? Optional.empty() : ShadowOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));
     }
 
     @Override
@@ -135,7 +137,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         if (trace.filter(KernelTrace::isOpen).isPresent()) {
             return Optional.empty();
         }
-        trace = Optional.of(KernelErrors.translate(() -> new KernelTrace(objects::map, filter, commands::now, names)));
+        trace = Optional.of(KernelErrors.translate(() -> new KernelTrace(objects, filter, commands::now, names)));
         return trace.map(Trace.class::cast);
     }
 

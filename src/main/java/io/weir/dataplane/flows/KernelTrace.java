@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.DiagnosisAbi.Trace;
 import io.weir.dataplane.abi.DiagnosisAbi.TraceFilter;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.engine.RefusedException;
@@ -29,7 +30,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** A running packet trace, as shown by {@code weir trace}. The BPF side is {@code bpf/trace.h}. */
@@ -51,18 +51,18 @@ final class KernelTrace implements Inspection.Trace {
     private boolean isOpen = true;
 
     /** @param clock the BPF clock, in jiffies */
-    KernelTrace(Function<String, BpfMap> maps, Inspection.Filter filter, LongSupplier clock, IndexLookup names) {
-        this.ring = new RingBuffer(maps.apply(MapShape.TRACES));
-        this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
+    KernelTrace(BpfMaps maps, Inspection.Filter filter, LongSupplier clock, IndexLookup names) {
+        this.ring = new RingBuffer(maps.map(MapShape.TRACES));
+        this.settings = new SettingsTable(maps.map(MapShape.SETTINGS));
         this.counters = new Counters(maps);
         this.clock = clock;
         this.names = names;
         settings.traceUntil(0); // a process that was killed may have left its trace running
         ring.consume(_ -> {}, Integer.MAX_VALUE);
         // Reset the rate limit for traced packets, because an earlier trace may have used up this second's quota.
-        maps.apply(MapShape.BUDGETS).put(DiagnosisAbi.BUDGET_TRACE, MemorySegment.ofArray(new long[1]));
+        maps.map(MapShape.BUDGETS).put(DiagnosisAbi.BUDGET_TRACE, MemorySegment.ofArray(new long[1]));
         this.omittedBefore = counters.omitted(DiagnosisAbi.BUDGET_TRACE);
-        write(filter, maps.apply(MapShape.TRACE_FILTERS));
+        write(filter, maps.map(MapShape.TRACE_FILTERS));
         renew();
     }
 

@@ -2,15 +2,14 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
-import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.host.KernelErrors;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
-import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapSlices;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
@@ -32,26 +30,20 @@ public final class OwnFlowTable implements OwnFlows {
 
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
-    private final Function<String, BpfMap> maps;
+    private final BpfMaps maps;
     private final FlowCommandCodec codec;
     private final Counters counters;
     private final FlowCommands commands;
     private final long table;
 
-    /** @param maps looks up a map by name; the caller closes the maps */
-    public OwnFlowTable(
-            Function<String, BpfMap> maps,
-            Jiffies jiffies,
-            ProxyNames proxies,
-            Counters counters,
-            FlowCommands commands) {
+    public OwnFlowTable(BpfMaps maps, FlowCommandCodec codec, FlowCommands commands) {
         this.commands = commands;
         this.maps = maps;
-        this.codec = new FlowCommandCodec(jiffies, proxies);
-        this.counters = counters;
+        this.codec = codec;
+        this.counters = new Counters(maps);
         // Peers take a new table id to mean that this node has lost its flows. So derive the id from the target map,
         // which unlike the flow map survives a resize.
-        this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
+        this.table = boot() ^ maps.map(MapShape.TARGETS).info().id();
     }
 
     @Override
@@ -65,7 +57,7 @@ public final class OwnFlowTable implements OwnFlows {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isSentToPeers)
-                        .map(stored -> codec.flow(stored, now(), SourceTable.reader(maps)))
+                        .map(stored -> codec.flow(stored, counters.jiffies(), SourceTable.reader(maps)))
                         .filter(FlowRecord::isReplicated);
             }
         });
@@ -111,12 +103,8 @@ public final class OwnFlowTable implements OwnFlows {
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());
     }
 
-    private long now() {
-        return Counters.jiffies(maps.apply(MapShape.EXPIRY));
-    }
-
     private final class Slices implements Walk {
-        private final MapSlices slices = FlowTable.slices(maps.apply(MapShape.FLOWS));
+        private final MapSlices slices = FlowTable.slices(maps.map(MapShape.FLOWS));
         private final StoredFlow stored = new StoredFlow();
 
         @Override
@@ -125,7 +113,7 @@ public final class OwnFlowTable implements OwnFlows {
                 if (!slices.hasNext()) {
                     return false;
                 }
-                long now = now();
+                long now = counters.jiffies();
                 IntFunction<IpAddress> sources = SourceTable.reader(maps);
                 Predicate<StoredFlow> visitor = record -> {
                     if (isSentToPeers(record)) {

@@ -52,7 +52,7 @@ public final class RouteMarks {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
-            FlowLookup table = new FlowLookup(objects::map, arena);
+            FlowLookup table = new FlowLookup(objects, arena);
             MemorySegment place = arena.allocate(JAVA_INT);
             MemorySegment mark = arena.allocate(JAVA_LONG);
             FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {

@@ -3,6 +3,8 @@ package io.weir.dataplane.flows;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowCommandAbi.ShadowOwner;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.NodeId;
 import java.lang.foreign.MemorySegment;
@@ -15,7 +17,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.IntToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,18 +29,17 @@ final class ShadowOwners {
 
     private final Map<NodeId, Integer> numbers = new HashMap<>();
     private final BpfMap map;
-    private final IntToLongFunction shadowCount;
+    private final BpfMap counts;
 
-    /** @param shadowCount counts the flows replicated from the peer with a given number */
-    ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
-        this.map = map;
-        this.shadowCount = shadowCount;
+    ShadowOwners(BpfMaps maps) {
+        this.map = maps.map(MapShape.SHADOW_OWNERS);
+        this.counts = maps.map(MapShape.SHADOW_STATE);
         inUse().forEach(number -> name(map, number).ifPresent(owner -> numbers.put(owner, number)));
     }
 
     private Stream<Integer> inUse() {
         return IntStream.range(1, FlowCommandAbi.SHADOW_OWNERS)
-                .filter(number -> shadowCount.applyAsLong(number) > 0)
+                .filter(number -> count(number) > 0)
                 .boxed();
     }
 
@@ -49,9 +49,13 @@ final class ShadowOwners {
         return all;
     }
 
+    private long count(int number) {
+        return FlowCommandAbi.ShadowState.OWNED.get(counts.get(0), number);
+    }
+
     long count(NodeId owner) {
         Integer number = numbers.get(owner);
-        return number == null ? 0 : shadowCount.applyAsLong(number);
+        return number == null ? 0 : count(number);
     }
 
     /** Returns the peer numbers that appear in replicated flows, but for which no peer name is stored. */
@@ -72,7 +76,7 @@ final class ShadowOwners {
         }
         OptionalInt free = free();
         if (free.isEmpty()) {
-            numbers.values().removeIf(number -> shadowCount.applyAsLong(number) == 0);
+            numbers.values().removeIf(number -> count(number) == 0);
             free = free();
         }
         free.ifPresent(number -> {
@@ -84,7 +88,7 @@ final class ShadowOwners {
 
     private OptionalInt free() {
         return IntStream.range(1, FlowCommandAbi.SHADOW_OWNERS)
-                .filter(number -> !numbers.containsValue(number) && shadowCount.applyAsLong(number) == 0)
+                .filter(number -> !numbers.containsValue(number) && count(number) == 0)
                 .findFirst();
     }
 

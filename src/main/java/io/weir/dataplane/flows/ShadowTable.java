@@ -1,12 +1,11 @@
 package io.weir.dataplane.flows;
 
-import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
-import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.SourceTable;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
@@ -35,7 +34,7 @@ import java.util.stream.Collectors;
  */
 public final class ShadowTable implements Shadows {
 
-    private final BpfObjects objects;
+    private final BpfMaps maps;
     private final FlowCommands commands;
     private final FlowCommandCodec codec;
     private final SourceTable sources;
@@ -48,23 +47,21 @@ public final class ShadowTable implements Shadows {
     /**
      * Opens the table. Removes the replicas of an earlier process whose peer can no longer be identified.
      *
-     * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored
      */
     public ShadowTable(
-            BpfObjects objects,
+            BpfMaps maps,
             FlowCommands commands,
             FlowCommandCodec codec,
             SourceTable sources,
             Runnable createPortIndex) {
         this.createPortIndex = createPortIndex;
         this.sources = sources;
-        this.objects = objects;
+        this.maps = maps;
         this.commands = commands;
 
         this.codec = codec;
-        this.owners = new ShadowOwners(
-                objects.map(MapShape.SHADOW_OWNERS), number -> read(FlowCommandAbi.ShadowState.OWNED, number));
+        this.owners = new ShadowOwners(maps);
         Set<Integer> nameless = owners.nameless();
         if (!nameless.isEmpty()) {
             walk(FlowCommandAbi.ORDER_REMOVE, nameless, flow -> true);
@@ -72,9 +69,9 @@ public final class ShadowTable implements Shadows {
     }
 
     /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
-    public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
+    public static void forgetAll(BpfMaps maps, FlowCommands commands, Jiffies jiffies) {
         FlowCommandCodec codec = new FlowCommandCodec(jiffies, new ProxyNames(Map::of));
-        ShadowTable table = new ShadowTable(objects, commands, codec, new SourceTable(objects::map), () -> {});
+        ShadowTable table = new ShadowTable(maps, commands, codec, new SourceTable(maps), () -> {});
         table.owners().forEach(table::forget);
     }
 
@@ -87,7 +84,7 @@ public final class ShadowTable implements Shadows {
     public Set<Endpoint> usedAmong(Set<Endpoint> targets) {
         Set<Endpoint> unused = new HashSet<>(targets);
         if (!targets.isEmpty() && size() > 0) {
-            ShadowTargets.removeUsed(objects.map(MapShape.FLOWS), unused, Thread.currentThread()::isInterrupted);
+            ShadowTargets.removeUsed(maps.map(MapShape.FLOWS), unused, Thread.currentThread()::isInterrupted);
         }
         return targets.stream().filter(target -> !unused.contains(target)).collect(Collectors.toSet());
     }
@@ -106,23 +103,20 @@ public final class ShadowTable implements Shadows {
         List<FlowRecord> refused = new ArrayList<>();
         List<FlowRecord> unknown = new ArrayList<>();
         int[] stored = {0};
-        FlowCommands.Batch<FlowRecord> batch =
-                commands.batch(writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
-                    switch (result) {
-                        case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
-                        case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                        // Not stored: the client has reused its port for a newer flow, which a different peer owns.
-                        case FlowCommandAbi.ORDER_OUTDATED -> {}
-                        default -> {
-                            stored[0]++;
-                            if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.hasUnknownProxy(flow)) {
-                                unknown.add(flow);
-                            }
-                        }
+        commands.runAll(flows, writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
+            switch (result) {
+                case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
+                case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
+                // Not stored: the client has reused its port for a newer flow, which a different peer owns.
+                case FlowCommandAbi.ORDER_OUTDATED -> {}
+                default -> {
+                    stored[0]++;
+                    if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.hasUnknownProxy(flow)) {
+                        unknown.add(flow);
                     }
-                });
-        flows.forEach(batch::add);
-        batch.run();
+                }
+            }
+        });
         if (!unknown.isEmpty()) {
             unknownFlows.accept(unknown);
         }
@@ -198,13 +192,14 @@ public final class ShadowTable implements Shadows {
 
     @Override
     public long size() {
-        return read(FlowCommandAbi.ShadowState.ALL, 0);
+        return FlowCommandAbi.ShadowState.ALL.get(
+                maps.map(MapShape.SHADOW_STATE).get(0));
     }
 
     @Override
     public long capacity() {
         // Read the map directly: going through SettingsTable would mmap and munmap it, which is fifty times slower.
-        return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
+        return NodeAbi.Settings.MAX_FLOWS.get(maps.map(MapShape.SETTINGS).get(0));
     }
 
     private long walk(int order, NodeId owner, Predicate<FlowRecord> filter) {
@@ -215,12 +210,12 @@ public final class ShadowTable implements Shadows {
     /** Runs a command on the matching replicas of the peers with these numbers. Returns how many were changed. */
     private long walk(int order, Set<Integer> numbers, Predicate<FlowRecord> filter) {
         long now = commands.now();
-        IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
+        IntFunction<IpAddress> addresses = SourceTable.reader(maps);
         long[] done = {0};
         FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = commands.batch(
                 (owned, command) -> codec.write(command, order, owned.getValue(), owned.getKey(), sources),
                 (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
-        FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> {
+        FlowTable.walkRecords(maps.map(MapShape.FLOWS), stored -> {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
 
                 FlowRecord flow = codec.flow(stored, now, addresses);
@@ -232,9 +227,5 @@ public final class ShadowTable implements Shadows {
         });
         batch.run();
         return done[0];
-    }
-
-    private long read(Field field, int index) {
-        return field.get(objects.map(MapShape.SHADOW_STATE).get(0), index);
     }
 }

@@ -3,6 +3,7 @@ package io.weir.dataplane.flows;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.maps.BpfMaps;
 import io.weir.dataplane.maps.TargetTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
@@ -13,7 +14,6 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +28,7 @@ public final class ShadowTargets implements AutoCloseable {
     /** How long the result of a flow table scan is reused. */
     private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
 
-    private final Function<String, BpfMap> maps;
+    private final BpfMaps maps;
     private final TargetTable targets;
 
     /**
@@ -41,8 +41,7 @@ public final class ShadowTargets implements AutoCloseable {
     private long scannedAt;
     private volatile boolean closed;
 
-    /** @param maps looks up a map by name; the caller closes the maps */
-    public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets) {
+    public ShadowTargets(BpfMaps maps, TargetTable targets) {
         this.maps = maps;
         this.targets = targets;
     }
@@ -52,7 +51,7 @@ public final class ShadowTargets implements AutoCloseable {
      * recent scan, or if the target was added after the scan.
      */
     public synchronized boolean has(int target) {
-        if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
+        if (FlowCommandAbi.ShadowState.ALL.get(maps.map(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;
         }
         if (idle.isPresent() && System.nanoTime() - scannedAt < FRESH_NANOS) {
@@ -76,7 +75,7 @@ public final class ShadowTargets implements AutoCloseable {
         Set<Endpoint> unused = new HashSet<>();
         try {
             targets.read().values().forEach(endpoint -> unused.add(withoutZone(endpoint)));
-            removeUsed(maps.apply(MapShape.FLOWS), unused, () -> closed);
+            removeUsed(maps.map(MapShape.FLOWS), unused, () -> closed);
         } catch (RuntimeException failed) {
             LOG.warn("cannot read the targets of peers' connections: {}", failed.toString());
             return;

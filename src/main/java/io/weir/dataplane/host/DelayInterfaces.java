@@ -3,8 +3,8 @@ package io.weir.dataplane.host;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RateLimitedVeth;
 import io.weir.model.Hashes;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -59,19 +59,16 @@ public enum DelayInterfaces {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }
 
-    /** Removes the interfaces, and returns one message for each pair. */
-    public static List<String> remove(HostRecord record) {
-        List<String> messages = new ArrayList<>();
+    public static void removeAll(HostRecord record, Consumer<String> report) {
         for (HostRecord.Entry entry : record.entries(KIND)) {
             RateLimitedVeth.remove(entry.subject());
             record.remove(entry);
-            messages.add("removed the interface " + entry.subject());
+            report.accept("removed the interface " + entry.subject());
         }
-        return messages;
     }
 
     /** Builds an interface name that is unique to the data path, within the kernel's limit of 15 characters. */
     private static String name(HostRecord record, int number) {
-        return "weir-%08x-".formatted(Hashes.crc32(record.pinPath().toString())) + number;
+        return "weir-%08x-".formatted(Hashes.crc32(record.pins().root().toString())) + number;
     }
 }

@@ -3,7 +3,6 @@ package io.weir.dataplane.host;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Libc;
 import io.weir.linux.bpf.BpfLink;
-import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LineFile;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
@@ -46,7 +45,7 @@ public final class HostRecord {
     private static final LockFile HOST_LOCK =
             new LockFile(OwnFiles.RUN.resolve("data-paths.lock"), OwnFiles.RUN.resolve("host.lock"));
 
-    private final Path pinPath;
+    private final PinDirectory pins;
     private final LineFile file;
     private final List<Entry> entries = new ArrayList<>();
 
@@ -54,8 +53,8 @@ public final class HostRecord {
     public record Entry(String kind, String subject, String before) {}
 
     public HostRecord(Path pinPath) {
-        this.pinPath = Pins.canonical(pinPath);
-        String name = this.pinPath.toString().substring(1).replace("%", "%25").replace("/", "%2f");
+        this.pins = new PinDirectory(pinPath);
+        String name = pins.root().toString().substring(1).replace("%", "%25").replace("/", "%2f");
         this.file = new LineFile(DIRECTORY.resolve(name), OwnFiles.FOR_ALL, MAX_BYTES);
         try {
             file.read()
@@ -88,22 +87,22 @@ public final class HostRecord {
         return isValid;
     }
 
-    Path pinPath() {
-        return pinPath;
+    public PinDirectory pins() {
+        return pins;
     }
 
     /**
      * Throws if the data path is attached in another network namespace. If the file names another namespace in which
      * nothing is attached any more, empties the file.
      */
-    public void requireHere(PinDirectory pins) {
+    public void requireHere() {
         if (namespace().filter(here()::equals).isPresent()) {
             return;
         }
-        Optional<String> elsewhere = elsewhere(pins);
+        Optional<String> elsewhere = elsewhere();
         if (elsewhere.isPresent()) {
             throw new DataplaneException(
-                    "the data path under " + pinPath + " " + elsewhere.get() + ", or set another :pin-path", 0);
+                    "the data path under " + pins.root() + " " + elsewhere.get() + ", or set another :pin-path", 0);
         }
         // The data path is no longer attached in the recorded namespace, so all entries are obsolete.
         entries.clear();
@@ -111,7 +110,7 @@ public final class HostRecord {
     }
 
     /** If the data path is attached in another network namespace, returns advice on entering that namespace. */
-    public Optional<String> elsewhere(PinDirectory pins) {
+    public Optional<String> elsewhere() {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
                 // The link of a deleted interface reports the index 0.
@@ -134,7 +133,7 @@ public final class HostRecord {
     /** Returns the host records of the other Weir instances that are attached in this network namespace. */
     public List<HostRecord> others() {
         return pinned().stream()
-                .filter(other -> !other.equals(pinPath))
+                .filter(other -> !other.equals(pins.root()))
                 .map(HostRecord::new)
                 .filter(other -> other.namespace().filter(here()::equals).isPresent())
                 .toList();

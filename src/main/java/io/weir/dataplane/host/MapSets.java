@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -118,6 +119,10 @@ public record MapSets(Path root) {
 
         public static Opened of(Path set) {
             return new Opened(MapSets.open(set), hash(set).equals(AbiCheck.hash()));
+        }
+
+        public BpfMap map(String name) {
+            return Objects.requireNonNull(maps.get(name), name);
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.weir.dataplane.host;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.Errno;
 import io.weir.linux.net.NetworkInterfaces;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,10 +23,11 @@ public record OwnedInterfaces(HostRecord record) {
         HostRecord.withHostLock(() -> {
             for (HostRecord other : record.others()) {
                 if (owns(other, name, index)) {
+                    Path pinPath = other.pins().root();
                     throw new DataplaneException(
-                            "interface " + name + " is held by the data path under " + other.pinPath()
+                            "interface " + name + " is held by the data path under " + pinPath
                                     + ": remove it from one of the two configurations, or detach that data path"
-                                    + " (weir detach --pin-path " + other.pinPath() + ")",
+                                    + " (weir detach --pin-path " + pinPath + ")",
                             Errno.EBUSY);
                 }
             }

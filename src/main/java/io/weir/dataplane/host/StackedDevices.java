@@ -4,12 +4,11 @@ import io.weir.engine.DataplaneException;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -38,34 +37,30 @@ public final class StackedDevices {
         this.sysctls = sysctls;
     }
 
-    /** @return one message for each sysctl that was changed */
-    public List<String> prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
-        List<String> changes = new ArrayList<>();
+    public void prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         Set<Prepared> present = new HashSet<>();
         above(attached).forEach(device -> {
             Prepared wanted = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
             if (present.add(wanted) && !prepared.contains(wanted)) {
                 if (forwards) {
-                    changes.addAll(set(device, () -> sysctls.forwardIpv4(device.name())));
+                    set(device, sysctls::forwardIpv4);
                 }
                 if (forwards && ipv6) {
-                    changes.addAll(set(device, () -> sysctls.forwardIpv6(device.name())));
+                    set(device, sysctls::forwardIpv6);
                 }
                 if (wanted.localnet()) {
-                    changes.addAll(set(device, () -> sysctls.routeLocalnet(device.name())));
+                    set(device, sysctls::routeLocalnet);
                 }
             }
         });
         prepared = present;
-        return changes;
     }
 
     /** Applies {@link Sysctls#closeLocalnet} to keepalived's macvlans on an interface. Call this before detaching. */
-    public List<String> closeLocalnet(String name) {
-        return above(Set.of(name))
+    public void closeLocalnet(String name) {
+        above(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)
-                .flatMap(device -> sysctls.closeLocalnet(Optional.of(device.name())).stream())
-                .toList();
+                .forEach(device -> sysctls.closeLocalnet(Optional.of(device.name())));
     }
 
     private static Stream<NetworkLink> above(Set<String> names) {
@@ -83,15 +78,14 @@ public final class StackedDevices {
     }
 
     /** Changes a sysctl of the device. Ignores the error if the device was deleted or has no IPv6. */
-    private static List<String> set(NetworkLink device, Supplier<List<String>> change) {
+    private static void set(NetworkLink device, Consumer<String> change) {
         try {
-            return change.get();
+            change.accept(device.name());
         } catch (DataplaneException failed) {
-            if (failed.getCause() instanceof NoSuchFileException
-                    || NetworkInterfaces.index(device.name()).isEmpty()) {
-                return List.of();
+            if (!(failed.getCause() instanceof NoSuchFileException)
+                    && NetworkInterfaces.index(device.name()).isPresent()) {
+                throw failed;
             }
-            throw failed;
         }
     }
 }

@@ -11,17 +11,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Changes the sysctls that the data path needs, and restores them on detach. BPF route lookups need forwarding on each
  * interface, and targets in 127.0.0.0/8 need {@code route_localnet} to be reachable from other hosts. Several Weir
- * instances can share a host: each records the original values, and the last to detach restores them. The
- * methods return one message for each sysctl that they change.
+ * instances can share a host: each records the original values, and the last to detach restores them.
+ *
+ * @param report receives one message for each sysctl that is changed
  */
-public record Sysctls(HostRecord record) {
+public record Sysctls(HostRecord record, Consumer<String> report) {
 
     public static final String LOOPBACK = "lo";
 
@@ -52,8 +55,8 @@ public record Sysctls(HostRecord record) {
         return Files.isDirectory(mounted) ? mounted : OWN_ROOT;
     }
 
-    public List<String> forwardIpv4(String interfaceName) {
-        return set(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
+    public void forwardIpv4(String interfaceName) {
+        set(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
     }
 
     /**
@@ -61,11 +64,11 @@ public record Sysctls(HostRecord record) {
      * Writing {@code conf/all} overwrites the value of every interface, so all previous values are recorded first. Note
      * that a forwarding interface ignores router advertisements unless {@code accept_ra} is 2.
      */
-    public List<String> forwardIpv6(String interfaceName) {
+    public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
-            return List.of();
+            return;
         }
-        return HostRecord.withHostLock(() -> {
+        change(() -> {
             String interfacePath = "ipv6/conf/" + interfaceName + "/forwarding";
             boolean forwards = read(ALL_IPV6).equals("1");
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
@@ -103,10 +106,10 @@ public record Sysctls(HostRecord record) {
      * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}. Without it, a
      * reply from 127.0.0.1 would trigger an ARP request with the sender 127.0.0.1, which neighbours ignore.
      */
-    public List<String> routeLocalnet(String interfaceName) {
+    public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
         String announce = "ipv4/conf/" + interfaceName + "/arp_announce";
-        return set(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
+        set(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
     }
 
     /**
@@ -115,8 +118,8 @@ public record Sysctls(HostRecord record) {
      *
      * @param interfaceName the interface, or empty for all interfaces
      */
-    public List<String> closeLocalnet(Optional<String> interfaceName) {
-        return restore(entry -> interfaceName
+    public void closeLocalnet(Optional<String> interfaceName) {
+        restore(entry -> interfaceName
                 .map(name -> entry.subject().equals("ipv4/conf/" + name + LOCALNET))
                 .orElse(entry.subject().endsWith(LOCALNET)));
     }
@@ -125,8 +128,8 @@ public record Sysctls(HostRecord record) {
      * Lets this host connect to its own VIPs, by setting two sysctls on lo. Without {@code accept_local}, the kernel
      * drops redirected packets that have a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
      */
-    public List<String> acceptLocal() {
-        return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
+    public void acceptLocal() {
+        set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
     /** Whether forwarding is enabled for every address family of an interface. */
@@ -164,8 +167,8 @@ public record Sysctls(HostRecord record) {
     }
 
     /** Reserves these ports, so that the kernel does not use them as ephemeral ports. */
-    public List<String> reservePorts(PortRange ports) {
-        return HostRecord.withHostLock(() -> {
+    public void reservePorts(PortRange ports) {
+        change(() -> {
             String before = read(RESERVED_PORTS);
             if (Stream.of(before.split(","))
                     .filter(range -> range.contains("-"))
@@ -180,10 +183,10 @@ public record Sysctls(HostRecord record) {
         });
     }
 
-    public List<String> releasePorts() {
-        return record.has(KIND, RESERVED_PORTS)
-                ? restore(entry -> entry.subject().equals(RESERVED_PORTS))
-                : List.of();
+    public void releasePorts() {
+        if (record.has(KIND, RESERVED_PORTS)) {
+            restore(entry -> entry.subject().equals(RESERVED_PORTS));
+        }
     }
 
     /** Validates a recorded entry: it must name a sysctl that Weir changes, and hold an integer or a port list. */
@@ -194,12 +197,12 @@ public record Sysctls(HostRecord record) {
     }
 
     /** Restores the sysctls in the order of their changes, except those that another Weir instance needs. */
-    public List<String> restore() {
-        return restore(_ -> true);
+    public void restore() {
+        restore(_ -> true);
     }
 
-    private List<String> restore(Predicate<HostRecord.Entry> filter) {
-        return HostRecord.withHostLock(() -> {
+    private void restore(Predicate<HostRecord.Entry> filter) {
+        change(() -> {
             List<String> done = new ArrayList<>();
             List<HostRecord> others = record.others();
             for (HostRecord.Entry entry :
@@ -207,12 +210,7 @@ public record Sysctls(HostRecord record) {
                 // Skip a sysctl that already has its old value, or whose interface was deleted.
                 if (Files.exists(ROOT.resolve(entry.subject()))
                         && !read(entry.subject()).equals(entry.before())) {
-                    done.add(others.stream()
-                            .filter(other -> other.has(KIND, entry.subject()))
-                            .findFirst()
-                            .map(other -> "left " + text(entry.subject()) + ": the data path under " + other.pinPath()
-                                    + " needs it")
-                            .orElseGet(() -> restore(entry)));
+                    done.add(restoreUnlessShared(entry, others));
                 }
                 record.remove(entry);
             }
@@ -220,13 +218,24 @@ public record Sysctls(HostRecord record) {
         });
     }
 
-    private static String restore(HostRecord.Entry entry) {
+    private static String restoreUnlessShared(HostRecord.Entry entry, List<HostRecord> others) {
+        for (HostRecord other : others) {
+            if (other.has(KIND, entry.subject())) {
+                return "left " + text(entry.subject()) + ": the data path under "
+                        + other.pins().root() + " needs it";
+            }
+        }
         write(entry.subject(), entry.before());
         return "restored " + text(entry.subject()) + " = " + entry.before();
     }
 
-    private List<String> set(List<String> paths) {
-        return HostRecord.withHostLock(() -> setWhileLocked(paths));
+    private void set(List<String> paths) {
+        change(() -> setWhileLocked(paths));
+    }
+
+    /** Makes changes under the host's lock, and reports them after releasing it. */
+    private void change(Supplier<List<String>> changes) {
+        HostRecord.withHostLock(changes).forEach(report);
     }
 
     private List<String> setWhileLocked(List<String> paths) {

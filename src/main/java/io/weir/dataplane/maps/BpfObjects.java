@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * nor pins anything, and closing it leaves attached programs and pins intact. The only thread-safe method is
  * {@link #close}, which waits for programs that are still being loaded.
  */
-public final class BpfObjects implements AutoCloseable {
+public final class BpfObjects implements BpfMaps, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BpfObjects.class);
 
@@ -112,7 +111,7 @@ public final class BpfObjects implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the map with this name. The caller must not close the map. */
+    @Override
     public BpfMap map(String name) {
         BpfMap map = maps.get(name);
         if (map == null) {
@@ -182,10 +181,8 @@ public final class BpfObjects implements AutoCloseable {
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
             createMaps(object);
-            Function<BpfObject, BpfProgram> extract =
-                    loaded -> loaded.program(name).loaded();
             return CompletableFuture.supplyAsync(
-                    () -> load(object, Optional.of(name), extract),
+                    () -> loadProgram(object, name),
                     Thread.ofPlatform().name("weir-verify").daemon()::start);
         });
     }
@@ -221,39 +218,39 @@ public final class BpfObjects implements AutoCloseable {
                 .filter(name -> !maps.containsKey(name))
                 .toList();
         if (!missing.isEmpty()) {
-            load(object, Optional.empty(), loaded -> {
+            try (BpfObject loaded = load(object, Set.of())) {
                 missing.forEach(name -> maps.put(name, loaded.map(name).loaded()));
-                return true;
-            });
+            }
         }
     }
 
-    /** Loads an object file with only the program {@code wanted}, if any. Closes the object after {@code extract}. */
-    private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
+    private BpfProgram loadProgram(String object, String name) {
+        try (BpfObject loaded = load(object, Set.of(name))) {
+            return loaded.program(name).loaded();
+        }
+    }
+
+    /** Loads an object file with its maps, but only the {@code wanted} programs. The caller closes the object. */
+    private BpfObject load(String name, Set<String> wanted) {
         try {
-            return load(name, UnaryOperator.identity(), wanted, extract);
+            return load(name, UnaryOperator.identity(), wanted);
         } catch (KernelException refused) {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
             // Kernels before 5.18 reject BPF_F_XDP_HAS_FRAGS (multi-buffer XDP), so retry without that flag.
-            return load(name, BpfObject::withoutFragments, wanted, extract);
+            return load(name, BpfObject::withoutFragments, wanted);
         }
     }
 
-    /**
-     * Opens one object file at a time. A file takes megabytes of heap until it has been copied for libbpf, so the
-     * parallel loads at startup would otherwise make the heap grow.
-     */
-    private BpfObject open(String name, UnaryOperator<byte[]> patch) {
+    private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> wanted) {
+        BpfObject object;
+        // Open one file at a time. A file takes megabytes of heap until it has been copied for libbpf, so the parallel
+        // loads at startup would otherwise make the heap grow.
         synchronized (opening) {
-            return BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
+            object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }
-    }
-
-    private <T> T load(
-            String name, UnaryOperator<byte[]> patch, Optional<String> wanted, Function<BpfObject, T> extract) {
-        try (BpfObject object = open(name, patch)) {
+        try {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
                 BpfMap known = maps.get(declared.name());
@@ -263,9 +260,12 @@ public final class BpfObjects implements AutoCloseable {
                     map.reuse(known);
                 }
             }
-            programs(name).forEach(program -> object.program(program).autoload(wanted.equals(Optional.of(program))));
+            programs(name).forEach(program -> object.program(program).autoload(wanted.contains(program)));
             object.load();
-            return extract.apply(object);
+            return object;
+        } catch (RuntimeException failed) {
+            object.close();
+            throw failed;
         }
     }
 

@@ -4,7 +4,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
-import io.weir.linux.bpf.BpfMap;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -36,25 +34,21 @@ public final class ConfigTables implements AutoCloseable {
     /** Whether map entries may have become unused, because a listener has changed since the last {@link #tidy}. */
     private boolean mayHaveUnused;
 
-    /**
-     * @param maps looks up a map by name; the caller closes the maps
-     * @param sourcesOfFlows returns the source NAT addresses that flows still use, as keys of the map {@code sources}
-     */
-    public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
+    /** @param sourcesOfFlows returns the keys of the map {@code sources} that flows still use */
+    public ConfigTables(BpfMaps maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(maps);
         this.slots = new SlotTable(maps);
         this.services = new ServiceTable(maps, sources);
-        this.names = new SniTable(maps, services::proxies);
-        this.ports = new PortTable(maps.apply(MapShape.PORTS));
-        this.settings = new SettingsTable(maps.apply(MapShape.SETTINGS));
-        this.guards = new GuardTables(maps.apply(MapShape.TARGET_HOSTS), maps.apply(MapShape.CLIENT_LINKS));
-        this.retiring = new RetiringTable(maps.apply(MapShape.RETIRING_LINKS));
-        this.access = new AccessLists(maps.apply(MapShape.ACCESS_LISTS));
-        this.proxies = new ProxyTable(maps.apply(MapShape.PROXY_OPTIONS), settings);
-        this.loads = new LoadTable(maps.apply(MapShape.LOADS));
-        this.connections = new ConnectionTable(
-                maps, services::proxies, () -> targets.read().keySet());
+        this.names = new SniTable(maps, services);
+        this.ports = new PortTable(maps.map(MapShape.PORTS));
+        this.settings = new SettingsTable(maps.map(MapShape.SETTINGS));
+        this.guards = new GuardTables(maps.map(MapShape.TARGET_HOSTS), maps.map(MapShape.CLIENT_LINKS));
+        this.retiring = new RetiringTable(maps.map(MapShape.RETIRING_LINKS));
+        this.access = new AccessLists(maps.map(MapShape.ACCESS_LISTS));
+        this.proxies = new ProxyTable(maps.map(MapShape.PROXY_OPTIONS), settings);
+        this.loads = new LoadTable(maps.map(MapShape.LOADS));
+        this.connections = new ConnectionTable(maps, services, targets);
     }
 
     /**

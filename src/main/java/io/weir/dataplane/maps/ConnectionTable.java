@@ -5,8 +5,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.linux.bpf.BpfMap;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Cleans up the maps {@code connections} and {@code failure_counts}, which hold counters for each proxy and target. The
@@ -19,16 +17,16 @@ final class ConnectionTable {
 
     private final BpfMap connections;
     private final BpfMap failures;
-    private final Supplier<Set<Integer>> proxies;
-    private final Supplier<Set<Integer>> targets;
+    private final ServiceTable services;
+    private final TargetTable targets;
 
     /** Removals since the last cleanup. Starts at 1, because the previous process may have left counters behind. */
     private int removals = 1;
 
-    ConnectionTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
-        this.connections = maps.apply(MapShape.CONNECTIONS);
-        this.failures = maps.apply(MapShape.FAILURE_COUNTS);
-        this.proxies = proxies;
+    ConnectionTable(BpfMaps maps, ServiceTable services, TargetTable targets) {
+        this.connections = maps.map(MapShape.CONNECTIONS);
+        this.failures = maps.map(MapShape.FAILURE_COUNTS);
+        this.services = services;
         this.targets = targets;
     }
 
@@ -44,8 +42,8 @@ final class ConnectionTable {
         if (removals == 0) {
             return;
         }
-        Set<Integer> knownProxies = proxies.get();
-        Set<Integer> knownTargets = targets.get();
+        Set<Integer> knownProxies = services.proxies();
+        Set<Integer> knownTargets = targets.read().keySet();
         connections.removeIf((key, value) -> {
             boolean isConfigured = knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                     && knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));

@@ -35,11 +35,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The data path's counters, summed over all CPUs. The caller closes the maps. */
-public record Counters(Function<String, BpfMap> maps) implements DataPathCounts {
+/** The data path's counters, summed over all CPUs. */
+public record Counters(BpfMaps maps) implements DataPathCounts {
 
     private static final int TARGETS_PER_BATCH = 128;
     private static final Tally NO_HANDSHAKES = new Tally(0, 0, 0, 0, 0, 0);
@@ -74,7 +73,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
     public Map<Reason, Long> packetsByReason() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
-        BpfMap map = maps.apply(MapShape.VERDICTS);
+        BpfMap map = maps.map(MapShape.VERDICTS);
         map.forEach((key, value) -> {
             int reason = key.get(JAVA_INT, 0);
             long sum = sum(map, value);
@@ -95,9 +94,9 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     }
 
     public TargetCounts target(int index) {
-        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
         byte[] value = map.get(index).toArray(ValueLayout.JAVA_BYTE);
-        int open = PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index));
+        int open = PoolAbi.Load.ACTIVE.getInt(maps.map(MapShape.LOADS).get(index));
         return counts(map, value, open);
     }
 
@@ -109,8 +108,8 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     }
 
     private void forEachTarget(Set<Integer> indices, BiConsumer<Integer, TargetCounts> visitor) {
-        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
-        BpfMap loads = maps.apply(MapShape.LOADS);
+        BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
+        BpfMap loads = maps.map(MapShape.LOADS);
         int[] open = new int[loads.info().maxEntries()];
         read(loads, indices, (index, load) -> open[index] = PoolAbi.Load.ACTIVE.getInt(load));
         byte[] copy = new byte[map.valueSize()]; // an array is faster to read than a MemorySegment
@@ -125,7 +124,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
      * Returns true if a target's slots are full: the map {@code connections} then counts the further proxies.
      */
     private boolean forEachProxySlot(Set<Integer> indices, Field field, BiConsumer<Place, MemorySegment> visitor) {
-        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
         int slots = TargetCounters.PROXIES.count();
         BitSet usedSlots = new BitSet();
         read(map, indices, (target, value) -> {
@@ -165,7 +164,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
             byProxy.put(place.proxy(), addHandshakes(byProxy.getOrDefault(place.proxy(), NO_HANDSHAKES), counts));
         };
         if (forEachProxySlot(indices, TargetCounters.PROXY_HANDSHAKES, add)) {
-            BpfMap pairs = maps.apply(MapShape.CONNECTIONS); // a large map, so it is read only if needed
+            BpfMap pairs = maps.map(MapShape.CONNECTIONS); // a large map, so it is read only if needed
             pairs.forEach((key, value) -> {
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
                     add.accept(place(key), ConnectionCounts.HANDSHAKES.slice(cpuSlice(pairs, value, cpu), 0));
@@ -221,12 +220,12 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     }
 
     private long sumOfTarget(int index, Field field) {
-        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
         return sum(map, map.get(index), field, 0);
     }
 
     public long open(int proxy, int target) {
-        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        BpfMap map = maps.map(MapShape.CONNECTIONS);
         MemorySegment key = ConnectionKey.LAYOUT.allocate();
         ConnectionKey.PROXY.set(key, proxy);
         ConnectionKey.TARGET.set(key, target);
@@ -254,7 +253,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     /** Reads the connections by proxy and target. A count can briefly be negative, because CPUs are read one by one. */
     private Map<Place, Connections> unclampedConnections() {
         Map<Place, Connections> counts = new HashMap<>();
-        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        BpfMap map = maps.map(MapShape.CONNECTIONS);
         map.forEach((key, value) -> counts.put(
                 place(key),
                 new Connections(
@@ -266,7 +265,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
-        BpfMap pairs = maps.apply(MapShape.CONNECTIONS);
+        BpfMap pairs = maps.map(MapShape.CONNECTIONS);
         pairs.forEach((key, value) -> {
             Place place = place(key);
             if (indices.contains(place.target())) {
@@ -295,14 +294,14 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     @Override
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
-        BpfMap map = maps.apply(MapShape.CONNECTIONS);
+        BpfMap map = maps.map(MapShape.CONNECTIONS);
         map.forEach((key, value) -> counts.put(place(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
         return counts;
     }
 
     @Override
     public int sourcePortsPerAddress() {
-        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
+        try (SettingsTable settings = new SettingsTable(maps.map(MapShape.SETTINGS))) {
             return settings.ownSourcePorts();
         }
     }
@@ -320,8 +319,8 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     public Map<String, Table> tables() {
         Expiry expiry = expiry();
         long places = (long) FlowAbi.FlowBucket.FLOWS.count()
-                * maps.apply(MapShape.FLOWS).info().maxEntries();
-        try (SettingsTable settings = new SettingsTable(maps.apply(MapShape.SETTINGS))) {
+                * maps.map(MapShape.FLOWS).info().maxEntries();
+        try (SettingsTable settings = new SettingsTable(maps.map(MapShape.SETTINGS))) {
             return Map.of(
                     "flows", new Table(2 * expiry.flows(), 2L * settings.maxFlows()),
                     "half_open_flows", new Table(expiry.halfOpen(), places));
@@ -331,7 +330,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     @Override
     public Map<Integer, Map<HelloOutcome, Long>> hellos() {
         Map<Integer, Map<HelloOutcome, Long>> counts = new HashMap<>();
-        BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
+        BpfMap map = maps.map(MapShape.HELLO_COUNTS);
         map.forEach((key, value) -> {
             Map<HelloOutcome, Long> proxyCounts = new EnumMap<>(HelloOutcome.class);
             for (HelloOutcome outcome : HelloOutcome.values()) {
@@ -343,7 +342,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     }
 
     public Expiry expiry() {
-        MemorySegment value = maps.apply(MapShape.EXPIRY).get(0);
+        MemorySegment value = maps.map(MapShape.EXPIRY).get(0);
         return new Expiry(
                 NodeAbi.Expiry.FLOWS.get(value),
                 NodeAbi.Expiry.EXPIRED.get(value),
@@ -355,7 +354,7 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
     @Override
     public List<Failures> failures() {
         List<Failures> counts = new ArrayList<>();
-        BpfMap map = maps.apply(MapShape.FAILURE_COUNTS);
+        BpfMap map = maps.map(MapShape.FAILURE_COUNTS);
         map.forEach((key, value) -> counts.add(new Failures(
                 new Place(DiagnosisAbi.FailureKey.PROXY.getInt(key), DiagnosisAbi.FailureKey.TARGET.getInt(key)),
                 Failure.values()[DiagnosisAbi.FailureKey.KIND.getInt(key)],
@@ -372,19 +371,19 @@ public record Counters(Function<String, BpfMap> maps) implements DataPathCounts 
 
     /** Returns how many reports of one kind (enum budget_number) were lost to a rate limit or a full ring buffer. */
     public long omitted(int budget) {
-        BpfMap map = maps.apply(MapShape.OMITTED);
+        BpfMap map = maps.map(MapShape.OMITTED);
         return sum(map, map.get(budget));
     }
 
     @Override
     public long eventsLost() {
-        BpfMap map = maps.apply(MapShape.EVENTS_LOST);
+        BpfMap map = maps.map(MapShape.EVENTS_LOST);
         return sum(map, map.get(0));
     }
 
     /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */
-    public static long jiffies(BpfMap expiry) {
-        return NodeAbi.Expiry.JIFFIES.get(expiry.get(0));
+    public long jiffies() {
+        return NodeAbi.Expiry.JIFFIES.get(maps.map(MapShape.EXPIRY).get(0));
     }
 
     private static Place place(MemorySegment connectionKey) {

@@ -33,19 +33,15 @@ public final class HostTables {
 
     private final Map<Integer, Integer> written = new HashMap<>();
     private final Map<Integer, Refusal> refusals = new HashMap<>();
+    private final BpfMaps maps;
     private final BpfMap links;
-    private final BpfMap localMacs;
-    private final BpfMap addresses;
-    private final BpfMap settings;
 
     /** A NIC refused XDP frames, so redirects to it are suspended. {@code until} is a {@link System#nanoTime} value. */
     private record Refusal(long until, int times) {}
 
-    public HostTables(Function<String, BpfMap> maps) {
-        this.links = maps.apply(MapShape.LINKS);
-        this.localMacs = maps.apply(MapShape.LOCAL_MACS);
-        this.addresses = maps.apply(MapShape.OWN_ADDRESSES);
-        this.settings = maps.apply(MapShape.SETTINGS);
+    public HostTables(BpfMaps maps) {
+        this.links = maps.map(MapShape.LINKS);
+        this.maps = maps;
     }
 
     /**
@@ -128,8 +124,8 @@ public final class HostTables {
             boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
             special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32): an int shift wraps at 32
         }
-        localMacs.replaceKeys(host.localMacs(), key -> MemorySegment.ofArray(new long[] {key}));
-        try (SettingsTable table = new SettingsTable(settings)) {
+        maps.map(MapShape.LOCAL_MACS).replaceKeys(host.localMacs(), key -> MemorySegment.ofArray(new long[] {key}));
+        try (SettingsTable table = new SettingsTable(maps.map(MapShape.SETTINGS))) {
             table.writeLinks(special, slots);
         }
     }
@@ -140,7 +136,7 @@ public final class HostTables {
         Set<IpAddress> listed = Stream.concat(OwnAddresses.all().stream(), OwnAddresses.all().stream())
                 .map(IpAddress::ofBytes)
                 .collect(Collectors.toSet());
-        addresses.replaceKeys(listed, NodeAbi.OwnAddress::encode);
+        maps.map(MapShape.OWN_ADDRESSES).replaceKeys(listed, NodeAbi.OwnAddress::encode);
     }
 
     /** Stores the MACs of each VIP's servers on other hosts. See {@code bpf/endpoint.h}. Thread-safe. */

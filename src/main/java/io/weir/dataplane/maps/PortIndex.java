@@ -8,7 +8,6 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The BPF map that finds a full NAT flow by its translated source port. See {@code bpf/flow/port_index.h}. The map is
@@ -27,13 +26,13 @@ public final class PortIndex {
     }
 
     /** Creates the index unless it exists, and enables it in the settings. */
-    public static void create(Map<String, BpfMap> maps, Sizes sizes) {
-        if (!exists(maps)) {
+    public static void create(BpfObjects objects, Sizes sizes) {
+        if (!exists(objects.maps())) {
             try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
-                Objects.requireNonNull(maps.get(MapShape.PORT_INDEX)).put(0, BpfMap.word(index.descriptor()));
+                objects.map(MapShape.PORT_INDEX).put(0, BpfMap.word(index.descriptor()));
             }
         }
-        try (SettingsTable table = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
+        try (SettingsTable table = new SettingsTable(objects.map(MapShape.SETTINGS))) {
             table.writePortSets(sizes.portSets());
         }
     }

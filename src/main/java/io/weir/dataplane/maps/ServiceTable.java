@@ -23,7 +23,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,33 +42,34 @@ final class ServiceTable {
     private final BpfMap ranges;
     private final BpfMap routes;
     private final SourceTable sources;
-    private final Function<String, BpfMap> maps;
+    private final BpfMaps maps;
 
-    ServiceTable(Function<String, BpfMap> maps, SourceTable sources) {
+    ServiceTable(BpfMaps maps, SourceTable sources) {
         this.sources = sources;
         this.maps = maps;
-        this.services = maps.apply(MapShape.SERVICES);
-        this.ranges = maps.apply(MapShape.RANGES);
-        this.routes = maps.apply(MapShape.ROUTES);
+        this.services = maps.map(MapShape.SERVICES);
+        this.ranges = maps.map(MapShape.RANGES);
+        this.routes = maps.map(MapShape.ROUTES);
     }
 
     void put(Image.ServiceKey key, Image.Service service) {
+        ServiceOptions options = service.options();
         MemorySegment value = Service.LAYOUT.allocate();
         Service.PROXY.set(value, service.proxy());
         Service.GROUP.set(value, service.group());
-        Service.FLAGS.set(value, Flag.bits(service.options().flags()));
-        Service.HELLO_TIMEOUT_MS.set(value, service.options().helloTimeout().toMillis());
-        Service.GUE_PORT.set(value, service.options().guePort());
-        Service.RETRIES.set(value, service.options().retries());
-        AccessLists.write(value, Service.ACCESS_LIST, service.options().access().id());
-        ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().proxyOptions());
-        for (IpAddress source : service.options().sources()) {
+        Service.FLAGS.set(value, Flag.bits(options.flags()));
+        Service.HELLO_TIMEOUT_MS.set(value, options.helloTimeout().toMillis());
+        Service.GUE_PORT.set(value, options.guePort());
+        Service.RETRIES.set(value, options.retries());
+        AccessLists.write(value, Service.ACCESS_LIST, options.access().id());
+        ProxyTable.write(Service.OPTIONS.slice(value, 0), options.proxyOptions());
+        for (IpAddress source : options.sources()) {
             int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
             int count = (int) Service.SOURCE_COUNTS.get(value, half);
             Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
             Service.SOURCE_COUNTS.set(value, half, count + 1);
         }
-        for (IpAddress vip : service.options().vips()) {
+        for (IpAddress vip : options.vips()) {
             Service.VIPS.set(value, vip.family().ordinal(), sources.number(vip));
         }
         if (key.portBits() == 0) {

@@ -3,6 +3,7 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.NodeAbi.Settings;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
@@ -13,7 +14,7 @@ import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.HashSeed.HashKey;
 import io.weir.model.IpAddress;
-import io.weir.model.Settings;
+import io.weir.model.Settings.Timeouts;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
@@ -33,13 +34,13 @@ public final class SettingsTable implements AutoCloseable {
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
     private static final Limit SOURCE_LIMIT = new Limit(
-            NodeAbi.Settings.SOURCE_RATE,
-            NodeAbi.Settings.SOURCE_BURST,
+            Settings.SOURCE_RATE,
+            Settings.SOURCE_BURST,
             NodeAbi.SETTINGS_LIMIT_SOURCES,
             NodeAbi.SETTINGS_PROVEN_SOURCES);
     private static final Limit TARGET_LIMIT = new Limit(
-            NodeAbi.Settings.TARGET_RATE,
-            NodeAbi.Settings.TARGET_BURST,
+            Settings.TARGET_RATE,
+            Settings.TARGET_BURST,
             NodeAbi.SETTINGS_LIMIT_TARGETS,
             NodeAbi.SETTINGS_PROVEN_TARGETS);
 
@@ -57,26 +58,26 @@ public final class SettingsTable implements AutoCloseable {
      * flow table. If that table was created for a different :max-connections, the old flow limits stay.
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
-        write(NodeAbi.Settings.HZ, jiffies.hz());
+        write(Settings.HZ, jiffies.hz());
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
-            write(NodeAbi.Settings.MAX_FLOWS, sizes.maxConnections());
+            write(Settings.MAX_FLOWS, sizes.maxConnections());
         }
-        write(NodeAbi.Settings.TCP_RETENTION, jiffies.of(TCP_RETENTION));
-        write(NodeAbi.Settings.UDP_RETENTION, jiffies.of(UDP_RETENTION));
-        memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), Libc.networkNamespaceCookie());
-        if (memory.readLong(0, NodeAbi.Settings.TABLE_KEY.offset()) == 0) {
-            memory.writeLong(0, NodeAbi.Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
+        write(Settings.TCP_RETENTION, jiffies.of(TCP_RETENTION));
+        write(Settings.UDP_RETENTION, jiffies.of(UDP_RETENTION));
+        memory.writeLong(0, Settings.NAMESPACE.offset(), Libc.networkNamespaceCookie());
+        if (memory.readLong(0, Settings.TABLE_KEY.offset()) == 0) {
+            memory.writeLong(0, Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
         }
-        write(NodeAbi.Settings.BUCKETS, buckets);
+        write(Settings.BUCKETS, buckets);
     }
 
     public int maxFlows() {
-        return (int) read(NodeAbi.Settings.MAX_FLOWS);
+        return (int) read(Settings.MAX_FLOWS);
     }
 
     public int highWatermark() {
-        return (int) read(NodeAbi.Settings.HIGH_WATERMARK);
+        return (int) read(Settings.HIGH_WATERMARK);
     }
 
     /**
@@ -84,7 +85,7 @@ public final class SettingsTable implements AutoCloseable {
      * time out, and new UDP flows can be evicted like half-open connections.
      */
     public void writeHighWatermark(int flows) {
-        write(NodeAbi.Settings.HIGH_WATERMARK, flows);
+        write(Settings.HIGH_WATERMARK, flows);
     }
 
     /**
@@ -93,41 +94,41 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
-        write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, until | 1); // odd, because 0 means no pause
+        write(Settings.EXPIRY_PAUSED_UNTIL, until | 1); // odd, because 0 means no pause
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
     public void traceUntil(long jiffies) {
-        write(NodeAbi.Settings.TRACE_UNTIL, jiffies);
+        write(Settings.TRACE_UNTIL, jiffies);
     }
 
     /** Sets whether the data path reports the extra flow events that replication to peers needs. */
     public void writeReplicates(boolean replicates) {
-        write(NodeAbi.Settings.REPLICATES, replicates ? 1 : 0);
+        write(Settings.REPLICATES, replicates ? 1 : 0);
     }
 
     public void resumeExpiry() {
-        write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
+        write(Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
     /** Returns the kernel's tick rate (HZ), which this or an earlier process has stored with {@link #begin}. */
     public Jiffies jiffies() {
-        return new Jiffies((int) Math.max(1, read(NodeAbi.Settings.HZ)));
+        return new Jiffies((int) Math.max(1, read(Settings.HZ)));
     }
 
     /** Invalidates all cached next hops. */
     public void raiseGeneration() {
-        write(NodeAbi.Settings.GENERATION, read(NodeAbi.Settings.GENERATION) + 1);
+        write(Settings.GENERATION, read(Settings.GENERATION) + 1);
     }
 
     void write(Image.Parameters parameters) {
         writeTimeouts(parameters.timeouts(), jiffies());
-        memory.writeLong(0, NodeAbi.Settings.RANGES.offset(), parameters.ranges());
+        memory.writeLong(0, Settings.RANGES.offset(), parameters.ranges());
         RateLimits limits = parameters.limits();
         HashKey key = parameters.hashKey();
         // Write the rate limits and the hash key before the flags that enable them.
-        memory.writeLong(0, NodeAbi.Settings.HASH_KEY.offset(0), key.first());
-        memory.writeLong(0, NodeAbi.Settings.HASH_KEY.offset(1), key.second());
+        memory.writeLong(0, Settings.HASH_KEY.offset(0), key.first());
+        memory.writeLong(0, Settings.HASH_KEY.offset(1), key.second());
         int flags = write(SOURCE_LIMIT, limits.perSource())
                 | write(TARGET_LIMIT, limits.perTarget())
                 | (parameters.events() ? NodeAbi.SETTINGS_EVENTS : 0)
@@ -137,28 +138,28 @@ public final class SettingsTable implements AutoCloseable {
                 | (parameters.onlyDsr() ? NodeAbi.SETTINGS_ONLY_DSR : 0)
                 | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
                 | (parameters.maxConnections().isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS);
-        write(NodeAbi.Settings.FLAGS, flags);
-        write(NodeAbi.Settings.SEED, parameters.seed());
+        write(Settings.FLAGS, flags);
+        write(Settings.SEED, parameters.seed());
     }
 
     /** Reads the parameters. Those of individual interfaces and targets are in other maps, and are left empty. */
     public Image.Parameters parameters() {
         Jiffies jiffies = jiffies();
-        long flags = read(NodeAbi.Settings.FLAGS);
+        long flags = read(Settings.FLAGS);
         return new Image.Parameters(
-                new Settings.Timeouts(
-                        jiffies.duration(read(NodeAbi.Settings.ESTABLISHED_TIMEOUT)),
-                        jiffies.duration(read(NodeAbi.Settings.UDP_TIMEOUT)),
-                        jiffies.duration(read(NodeAbi.Settings.SYN_TIMEOUT)),
-                        jiffies.duration(read(NodeAbi.Settings.CLOSING_TIMEOUT))),
+                new Timeouts(
+                        jiffies.duration(read(Settings.ESTABLISHED_TIMEOUT)),
+                        jiffies.duration(read(Settings.UDP_TIMEOUT)),
+                        jiffies.duration(read(Settings.SYN_TIMEOUT)),
+                        jiffies.duration(read(Settings.CLOSING_TIMEOUT))),
                 (flags & NodeAbi.SETTINGS_EVENTS) != 0,
                 (flags & NodeAbi.SETTINGS_TOTALS) != 0,
-                (int) read(NodeAbi.Settings.SEED),
+                (int) read(Settings.SEED),
                 new RateLimits(read(SOURCE_LIMIT, flags), read(TARGET_LIMIT, flags)),
-                memory.readLong(0, NodeAbi.Settings.RANGES.offset()),
+                memory.readLong(0, Settings.RANGES.offset()),
                 new HashKey(
-                        memory.readLong(0, NodeAbi.Settings.HASH_KEY.offset(0)),
-                        memory.readLong(0, NodeAbi.Settings.HASH_KEY.offset(1))),
+                        memory.readLong(0, Settings.HASH_KEY.offset(0)),
+                        memory.readLong(0, Settings.HASH_KEY.offset(1))),
                 (flags & NodeAbi.SETTINGS_ONLY_DSR) != 0,
                 Set.of(),
                 Map.of(),
@@ -182,11 +183,11 @@ public final class SettingsTable implements AutoCloseable {
                 : Optional.of(new Rate((int) read(limit.perSecond()), (int) read(limit.burst()), count));
     }
 
-    public void writeTimeouts(Settings.Timeouts timeouts, Jiffies jiffies) {
-        write(NodeAbi.Settings.ESTABLISHED_TIMEOUT, jiffies.of(timeouts.established()));
-        write(NodeAbi.Settings.UDP_TIMEOUT, jiffies.of(timeouts.udp()));
-        write(NodeAbi.Settings.SYN_TIMEOUT, jiffies.of(timeouts.syn()));
-        write(NodeAbi.Settings.CLOSING_TIMEOUT, jiffies.of(timeouts.closing()));
+    public void writeTimeouts(Timeouts timeouts, Jiffies jiffies) {
+        write(Settings.ESTABLISHED_TIMEOUT, jiffies.of(timeouts.established()));
+        write(Settings.UDP_TIMEOUT, jiffies.of(timeouts.udp()));
+        write(Settings.SYN_TIMEOUT, jiffies.of(timeouts.syn()));
+        write(Settings.CLOSING_TIMEOUT, jiffies.of(timeouts.closing()));
     }
 
     /**
@@ -194,47 +195,47 @@ public final class SettingsTable implements AutoCloseable {
      * @param slots a small cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {
-        write(NodeAbi.Settings.SPECIAL_INTERFACES, special);
+        write(Settings.SPECIAL_INTERFACES, special);
         for (int slot = 0; slot < slots.length; slot++) {
-            memory.writeLong(0, NodeAbi.Settings.LOCAL_MACS.offset(slot), slots[slot]);
+            memory.writeLong(0, Settings.LOCAL_MACS.offset(slot), slots[slot]);
         }
     }
 
     void writeHasProxyOptions(boolean has) {
-        write(NodeAbi.Settings.PROXY_OPTIONS, has ? 1 : 0);
+        write(Settings.PROXY_OPTIONS, has ? 1 : 0);
     }
 
     void writePortSets(int sets) {
-        write(NodeAbi.Settings.PORT_SETS, sets);
+        write(Settings.PORT_SETS, sets);
     }
 
     public boolean hasRouteInterface() {
-        return read(NodeAbi.Settings.ROUTE_INTERFACE) != 0;
+        return read(Settings.ROUTE_INTERFACE) != 0;
     }
 
     public boolean hasPortIndex() {
-        return read(NodeAbi.Settings.PORT_SETS) != 0;
+        return read(Settings.PORT_SETS) != 0;
     }
 
     /** Sets the source ports for NAT: {@code count} ports from {@code first}, wrapping from 65535 to 1024. */
     public void writeSourcePorts(int first, int count) {
-        write(NodeAbi.Settings.PORTS_FIRST, first);
-        write(NodeAbi.Settings.PORTS_COUNT, count);
+        write(Settings.PORTS_FIRST, first);
+        write(Settings.PORTS_COUNT, count);
     }
 
     /** Restricts this node to the source ports for which {@code port % shares == share}. */
     public void writePortShare(int share, int shares) {
-        write(NodeAbi.Settings.PORT_SHARE, share);
-        write(NodeAbi.Settings.PORT_SHARES, shares);
+        write(Settings.PORT_SHARE, share);
+        write(Settings.PORT_SHARES, shares);
     }
 
     /** Returns how many source ports this node can allocate for each pair of source address and target. */
     int ownSourcePorts() {
-        return (int) (read(NodeAbi.Settings.PORTS_COUNT) / Math.max(1, read(NodeAbi.Settings.PORT_SHARES)));
+        return (int) (read(Settings.PORTS_COUNT) / Math.max(1, read(Settings.PORT_SHARES)));
     }
 
     public void writeRouteInterface(int interfaceIndex) {
-        write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
+        write(Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
     /** Adds a VIP to the {@link VipFilter}. VIPs are never removed, because flows can outlive their listener. */
@@ -248,14 +249,14 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     VipFilter vipFilter() {
-        return new VipFilter(IntStream.range(0, NodeAbi.Settings.NO_VIPS.count())
-                .map(word -> memory.readInt(0, NodeAbi.Settings.NO_VIPS.offset(word)))
+        return new VipFilter(IntStream.range(0, Settings.NO_VIPS.count())
+                .map(word -> memory.readInt(0, Settings.NO_VIPS.offset(word)))
                 .toArray());
     }
 
     void write(VipFilter filter) {
-        for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
-            memory.writeInt(0, NodeAbi.Settings.NO_VIPS.offset(word), filter.word(word));
+        for (int word = 0; word < Settings.NO_VIPS.count(); word++) {
+            memory.writeInt(0, Settings.NO_VIPS.offset(word), filter.word(word));
         }
     }
 

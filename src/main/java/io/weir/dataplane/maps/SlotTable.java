@@ -3,12 +3,10 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
-import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Function;
 
 /** The Maglev tables, in the memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
 final class SlotTable implements AutoCloseable {
@@ -20,10 +18,10 @@ final class SlotTable implements AutoCloseable {
     private final MemberLists members;
     private final MappedArray groups;
 
-    SlotTable(Function<String, BpfMap> maps) {
-        this.slots = maps.apply(MapShape.SLOTS).map();
-        this.members = new MemberLists(maps.apply(MapShape.MEMBERS).map());
-        this.groups = maps.apply(MapShape.GROUPS).map();
+    SlotTable(BpfMaps maps) {
+        this.slots = maps.map(MapShape.SLOTS).map();
+        this.members = new MemberLists(maps.map(MapShape.MEMBERS).map());
+        this.groups = maps.map(MapShape.GROUPS).map();
     }
 
     void put(Image.Slice slice, Image.Slots contents) {

@@ -8,24 +8,21 @@ import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Writes the map {@code sni_routes}, and deletes the counters of removed proxies from {@code hello_counts}. */
 final class SniTable {
 
     private final BpfMap routes;
     private final BpfMap counts;
-    private final Supplier<Set<Integer>> proxies;
+    private final ServiceTable services;
 
     /** Whether removed proxies may still have counters. Initially true, as a crash may have prevented a cleanup. */
     private boolean mayHaveOrphans = true;
 
-    /** @param proxies supplies the numbers of the proxies that have a listener */
-    SniTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies) {
-        this.routes = maps.apply(MapShape.SNI_ROUTES);
-        this.counts = maps.apply(MapShape.HELLO_COUNTS);
-        this.proxies = proxies;
+    SniTable(BpfMaps maps, ServiceTable services) {
+        this.routes = maps.map(MapShape.SNI_ROUTES);
+        this.counts = maps.map(MapShape.HELLO_COUNTS);
+        this.services = services;
     }
 
     void put(Image.SniKey key, Image.Route route) {
@@ -61,7 +58,7 @@ final class SniTable {
         }
         Set<Integer> orphans = counts.intKeys();
         if (!orphans.isEmpty()) {
-            orphans.removeAll(proxies.get());
+            orphans.removeAll(services.proxies());
         }
         orphans.forEach(counts::remove);
         mayHaveOrphans = false;

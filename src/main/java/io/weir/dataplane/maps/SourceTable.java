@@ -40,9 +40,9 @@ public final class SourceTable {
     private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
 
     /** @param used supplies the numbers that flows, listeners or targets use; called only when the table is full */
-    public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
-        this.sources = maps.apply(MapShape.SOURCES);
-        this.settings = maps.apply(MapShape.SETTINGS);
+    public SourceTable(BpfMaps maps, Supplier<Set<Integer>> used) {
+        this.sources = maps.map(MapShape.SOURCES);
+        this.settings = maps.map(MapShape.SETTINGS);
         this.used = used;
         Arrays.fill(handedOut, System.nanoTime() - GRACE_NANOS);
         sources.forEach((key, value) ->
@@ -50,7 +50,7 @@ public final class SourceTable {
     }
 
     /** Creates a table that never removes an address to make room for another. For callers that add few addresses. */
-    public SourceTable(Function<String, BpfMap> maps) {
+    public SourceTable(BpfMaps maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
@@ -58,10 +58,10 @@ public final class SourceTable {
      * Returns a function that looks up a source address by its number. The function caches its results and is not
      * thread-safe. Use it for only one scan of the flow table, because a number may later be given to another address.
      */
-    public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
+    public static IntFunction<IpAddress> reader(BpfMaps maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->
-                address(maps.apply(MapShape.SOURCES).get(number)).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
+                address(maps.map(MapShape.SOURCES).get(number)).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
         return number -> known.computeIfAbsent(number, read);
     }
 

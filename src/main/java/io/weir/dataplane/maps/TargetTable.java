@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /** The maps {@code targets} (endpoint by index) and {@code target_indices} (index by endpoint). */
 public final class TargetTable {
@@ -26,10 +25,10 @@ public final class TargetTable {
     private final BpfMap indices;
     private final BpfMap counters;
 
-    TargetTable(Function<String, BpfMap> maps) {
-        this.targets = maps.apply(MapShape.TARGETS);
-        this.indices = maps.apply(MapShape.TARGET_INDICES);
-        this.counters = maps.apply(MapShape.TARGET_COUNTERS);
+    TargetTable(BpfMaps maps) {
+        this.targets = maps.map(MapShape.TARGETS);
+        this.indices = maps.map(MapShape.TARGET_INDICES);
+        this.counters = maps.map(MapShape.TARGET_COUNTERS);
     }
 
     void put(int index, Endpoint endpoint) {

@@ -9,7 +9,6 @@ import io.weir.dataplane.attach.ModeChoice;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.MapSets;
-import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
@@ -42,15 +41,15 @@ public record LoadedPrograms(
 
     public static LoadedPrograms load(Settings settings, Options options) {
         HostRecord record = new HostRecord(settings.pinPath());
-        PinDirectory pins = new PinDirectory(settings.pinPath());
+        PinDirectory pins = record.pins();
         pins.prepare();
-        record.requireHere(pins);
+        record.requireHere();
         record.open();
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
             // A migration of the maps was interrupted. Finish it first, and only then resize the maps if needed.
-            LoadedPrograms finished = load(pins, settings, Set.of(), record, options);
+            LoadedPrograms finished = load(settings, Set.of(), record, options);
             if (replaced(finished.objects().maps(), sizes).isEmpty()) {
                 return finished;
             }
@@ -60,17 +59,17 @@ public record LoadedPrograms(
         try (MapSets.Opened own = pins.sets().openOwn()) {
             replaced = replaced(own.maps(), sizes);
         }
-        return load(pins, settings, replaced, record, options);
+        return load(settings, replaced, record, options);
     }
 
-    private static LoadedPrograms load(
-            PinDirectory pins, Settings settings, Set<String> replaced, HostRecord record, Options options) {
+    private static LoadedPrograms load(Settings settings, Set<String> replaced, HostRecord record, Options options) {
+        MapSets sets = record.pins().sets();
         Sizes sizes = Sizes.of(settings);
         List<MapSets.Opened> opened = new ArrayList<>();
         try {
-            MapSets.Opened own = pins.sets().openOwn();
+            MapSets.Opened own = sets.openOwn();
             opened.add(own);
-            pins.sets().others().forEach(set -> opened.add(MapSets.Opened.of(set)));
+            sets.others().forEach(set -> opened.add(MapSets.Opened.of(set)));
             Map<String, BpfMap> adopted = new HashMap<>(own.maps());
             adopted.keySet().removeAll(replaced);
             BpfObjects objects = BpfObjects.begin(options.files(), sizes, adopted);
@@ -81,9 +80,8 @@ public record LoadedPrograms(
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();
                 }
-                Attachments attachments = new Attachments(
-                        pins, new TcHook(pins, record, options.kind()), new OwnedInterfaces(record), objects);
-                try (Takeover takeover = new Takeover(pins.sets(), objects, sizes, attachments, options)) {
+                Attachments attachments = new Attachments(record, options.kind(), objects);
+                try (Takeover takeover = new Takeover(sets, objects, sizes, attachments, options)) {
                     Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
                     return new LoadedPrograms(
                             objects, attachments, record, jiffies, takeover.summary(adopted.keySet()));

@@ -120,7 +120,7 @@ final class MapCopy {
                     keys.copy(oldKey, 0, key, 0, 1);
                     value.fill((byte) 0);
                     to.lookup(key, value);
-                    values.copyOnto(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
+                    values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
                     to.update(key, value);
                 }
             });

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
@@ -102,8 +103,6 @@ final class Migration {
     private static final Set<String> FIELDS_NOT_COPIED =
             Set.of("active", "open", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
-    private static final int FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
-
     private final Map<String, MapCopy> copies = new LinkedHashMap<>();
     private final List<String> incompatible = new ArrayList<>();
     private final FlowCommands commands;
@@ -175,7 +174,7 @@ final class Migration {
     void complete(long since) {
         adopt(flow -> isYounger(flow.created(), since)
                 || (flow.state() != FlowState.ESTABLISHED && !flow.state().isHalfOpen())
-                || (flow.flags() & FINS) != 0);
+                || (flow.flags() & StoredFlow.BOTH_FINS) != 0);
     }
 
     private static boolean isYounger(long created, long since) {

@@ -174,9 +174,7 @@ final class PairedFlows implements EarlierFlows {
 
     private static Flow.Peer peer(
             Layout layout, String address, String port, MemorySegment struct, IpAddress.Family family) {
-        return new Flow.Peer(
-                Addresses.read(struct, layout.field(address), family),
-                layout.field(port).getInt(struct));
+        return Addresses.peer(struct, layout.field(address), layout.field(port), family);
     }
 
     private static long clock(BpfMap expiry) {

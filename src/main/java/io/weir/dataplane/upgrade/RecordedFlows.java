@@ -17,8 +17,6 @@ import io.weir.model.Protocol;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -37,13 +35,13 @@ final class RecordedFlows implements EarlierFlows {
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
                     + " created:4 acknowledgment:4 proxy:3 owner:1 hop:20 asked:2 answered:1 (scales|pad):1");
 
-    private final Map<String, BpfMap> maps;
+    private final MapSets.Opened source;
     private final boolean hasCurrentLayout;
 
     /** @throws DataplaneException if the record layout is unknown to this version */
     RecordedFlows(MapSets.Opened source) {
-        this.maps = source.maps();
-        BpfMap table = map(MapShape.FLOWS);
+        this.source = source;
+        BpfMap table = source.map(MapShape.FLOWS);
         Layout storedLayout =
                 source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
         if (!isKnown(storedLayout) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
@@ -72,15 +70,11 @@ final class RecordedFlows implements EarlierFlows {
         return record.equals(FlowAbi.Flow.LAYOUT) || record.fields().equals(thirdRelease);
     }
 
-    private BpfMap map(String name) {
-        return Objects.requireNonNull(maps.get(name), name);
-    }
-
     @Override
     public void each(Consumer<EarlierFlow> consumer) {
         try (Arena arena = Arena.ofConfined()) {
-            FlowTotals totals = new FlowTotals(map(MapShape.TOTALS), arena);
-            FlowTable.walkRecords(map(MapShape.FLOWS), stored -> {
+            FlowTotals totals = new FlowTotals(source.map(MapShape.TOTALS), arena);
+            FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
                     Optional<Flow.Totals> counted = hasCurrentLayout ? totals.of(stored) : totals.of(stored, 0);
                     consumer.accept(flow(
@@ -116,7 +110,7 @@ final class RecordedFlows implements EarlierFlows {
     public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
         try (Arena arena = Arena.ofConfined()) {
             Predicate<StoredFlow> isConfirmed = stored -> stored.state().isConfirmed();
-            return new FlowLookup(this::map, arena)
+            return new FlowLookup(source::map, arena)
                     .find(client, vip, Protocol.ofNumber(protocol), isConfirmed)
                     .isPresent();
         }

@@ -80,14 +80,8 @@ record StructCopy(List<Piece> pieces) {
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /** @param copies the number of consecutive structs, which is the number of CPUs for a per-CPU value */
+    /** Copies {@code copies} consecutive structs, one per CPU for a per-CPU value. Other bytes are left unchanged. */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
-        to.fill((byte) 0);
-        copyOnto(from, fromStride, to, toStride, copies);
-    }
-
-    /** Copies the fields like {@link #copy}, but does not zero the destination first. */
-    void copyOnto(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {
                 MemorySegment.copy(from, i * fromStride + piece.from(), to, i * toStride + piece.to(), piece.bytes());

@@ -21,7 +21,6 @@ import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -171,7 +170,7 @@ public final class Takeover implements AutoCloseable {
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
         if (source.isOwnAbi() && Migration.flows(source) > limit) {
-            evictSilentFlows(source.maps(), limit);
+            evictSilentFlows(source, limit);
         }
         long flows = Migration.flows(source);
         if (flows > limit) {
@@ -192,7 +191,7 @@ public final class Takeover implements AutoCloseable {
             Migration newest = new Migration(olderSets.removeLast(), objects, commands);
             newest.copyMaps();
             if (PortIndex.exists(sources.getLast().maps())) {
-                PortIndex.create(objects.maps(), sizes);
+                PortIndex.create(objects, sizes);
             }
             begin(jiffies); // write the settings again, because copyMaps() has replaced them with the old ones
             pauseExpiry(sources, jiffies);
@@ -208,7 +207,7 @@ public final class Takeover implements AutoCloseable {
     }
 
     private long now() {
-        return Counters.jiffies(objects.map(MapShape.EXPIRY));
+        return new Counters(objects).jiffies();
     }
 
     /**
@@ -250,7 +249,7 @@ public final class Takeover implements AutoCloseable {
     /** Writes the settings and host tables that the programs need before their first packet. */
     private void begin(Jiffies jiffies) {
         attachments.read();
-        new HostTables(objects::map).refresh(attachments.names(), attachments.withXdp());
+        new HostTables(objects).refresh(attachments.names(), attachments.withXdp());
         settings.begin(jiffies, sizes, buckets());
         settings.raiseGeneration(); // invalidate the next hops that the copied flows have cached
     }
@@ -280,9 +279,9 @@ public final class Takeover implements AutoCloseable {
      * only if the table is at least half full, which a high watermark of 0 simulates. Returns as soon as at most {@code
      * room} flows are left, the whole table was scanned, or 20 seconds have passed.
      */
-    private static void evictSilentFlows(Map<String, BpfMap> maps, int room) {
-        Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
-        try (SettingsTable settings = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
+    private static void evictSilentFlows(MapSets.Opened source, int room) {
+        Counters counters = new Counters(source::map);
+        try (SettingsTable settings = new SettingsTable(source.map(MapShape.SETTINGS))) {
             int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
             Counters.Expiry before = counters.expiry();

@@ -3,7 +3,6 @@ package io.weir.linux.bpf;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libbpf;
@@ -18,7 +17,7 @@ import java.util.List;
  * A BPF link: a program that is attached to a hook. The program stays attached as long as a descriptor or a pin refers
  * to the link. The program can be replaced without missing a packet.
  */
-public final class BpfLink implements AutoCloseable {
+public final class BpfLink extends BpfHandle {
 
     // enum bpf_attach_type
     private static final int XDP = 37;
@@ -49,10 +48,8 @@ public final class BpfLink implements AutoCloseable {
     private static final NativeFunction QUERY =
             NativeFunction.libbpfInt("bpf_prog_query", JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS);
 
-    private final Descriptor descriptor;
-
     private BpfLink(int descriptor) {
-        this.descriptor = new Descriptor(descriptor);
+        super(descriptor);
     }
 
     /** Attaches to the driver's or the generic XDP hook. */
@@ -116,19 +113,6 @@ public final class BpfLink implements AutoCloseable {
         }
     }
 
-    public void pin(Path path) {
-        Pins.pin(descriptor(), path);
-    }
-
-    public int descriptor() {
-        return descriptor.number();
-    }
-
-    @Override
-    public void close() {
-        descriptor.close();
-    }
-
     private static BpfLink create(String hook, BpfProgram program, int interfaceIndex, int type, int flags) {
         String operation = "attaching " + hook + " to interface " + interfaceIndex;
         try (Arena arena = Arena.ofConfined()) {
@@ -163,12 +147,11 @@ public final class BpfLink implements AutoCloseable {
         }
     }
 
-    /** Returns the name of the program with this id, or "gone" if the program has just been unloaded. */
     private static String programName(int program) {
         try (BpfProgram opened = BpfProgram.ofId(program)) {
             return opened.info().name();
         } catch (KernelException gone) {
-            return "gone";
+            return "gone"; // the program has just been unloaded
         }
     }
 }

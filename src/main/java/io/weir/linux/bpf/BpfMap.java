@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libbpf;
@@ -29,7 +28,7 @@ import java.util.function.Function;
  * A BPF map in the kernel. This object owns a file descriptor for it. Keys and values are memory segments of {@link
  * #keySize} and {@link #valueSize} bytes. Concurrent calls are as safe as the underlying bpf(2) calls.
  */
-public final class BpfMap implements AutoCloseable {
+public final class BpfMap extends BpfHandle {
 
     /** The update flag BPF_ANY, which creates or replaces the entry. */
     public static final long ANY = 0;
@@ -55,13 +54,11 @@ public final class BpfMap implements AutoCloseable {
     /** Small, because most hash maps are nearly empty. Zeroing a large buffer would take as long as reading them. */
     private static final int ENTRIES_IN_FIRST_BATCH = 128;
 
-    private final Descriptor descriptor;
     private final MapInfo info;
     private final int valueSize;
 
-    /** Takes ownership of the descriptor. */
     BpfMap(int descriptor) {
-        this.descriptor = new Descriptor(descriptor);
+        super(descriptor);
         this.info = KernelInfo.map(descriptor);
         // A per-CPU map has one value for each possible CPU, each padded to a multiple of 8 bytes.
         this.valueSize = info.perCpu() ? cpuStride() * Cpus.possible() : info.valueSize();
@@ -105,11 +102,6 @@ public final class BpfMap implements AutoCloseable {
     /** Returns the distance in bytes between the values of consecutive CPUs in a per-CPU map. */
     public int cpuStride() {
         return roundUp(info.valueSize());
-    }
-
-    /** The descriptor, valid until the map is closed. */
-    public int descriptor() {
-        return descriptor.number();
     }
 
     /** Copies the value for a key into {@code value}. Returns false and copies nothing if the key does not exist. */
@@ -304,18 +296,9 @@ public final class BpfMap implements AutoCloseable {
         return new MappedArray(this);
     }
 
-    public void pin(Path path) {
-        Pins.pin(descriptor(), path);
-    }
-
     /** Returns a second handle for this map with its own descriptor. The caller must close it. */
     public BpfMap duplicate() {
         return new BpfMap(Libc.duplicate(descriptor()));
-    }
-
-    @Override
-    public void close() {
-        descriptor.close();
     }
 
     @Override

@@ -3,14 +3,13 @@ package io.weir.linux.bpf;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.weir.linux.Descriptor;
 import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /** A loaded BPF program. This object owns a file descriptor for it. */
-public final class BpfProgram implements AutoCloseable {
+public final class BpfProgram extends BpfHandle {
 
     // struct bpf_test_run_opts
     private static final int OPTIONS_BYTES = 80;
@@ -24,19 +23,12 @@ public final class BpfProgram implements AutoCloseable {
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
     private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_prog_get_fd_by_id", JAVA_INT);
 
-    private final Descriptor descriptor;
-
-    /** Takes ownership of the descriptor. */
     BpfProgram(int descriptor) {
-        this.descriptor = new Descriptor(descriptor);
+        super(descriptor);
     }
 
     public static BpfProgram ofId(int id) {
         return new BpfProgram(BY_ID.check("opening program " + id, id));
-    }
-
-    public int descriptor() {
-        return descriptor.number();
     }
 
     public ProgramInfo info() {
@@ -57,11 +49,6 @@ public final class BpfProgram implements AutoCloseable {
             RUN.check("running a program", descriptor(), options);
             return options.get(JAVA_INT, RETURN_VALUE);
         }
-    }
-
-    @Override
-    public void close() {
-        descriptor.close();
     }
 
     /** The id and name of a loaded BPF program. The kernel truncates the name to 15 characters. */

@@ -115,7 +115,7 @@ public final class Btf {
     }
 
     private MapDeclaration declaration(BtfType variable) {
-        BtfType definition = resolve(variable.reference());
+        BtfType definition = resolve(variable.sizeOrType());
         return new MapDeclaration(
                 variable.name(),
                 number(definition, "type"),
@@ -136,7 +136,7 @@ public final class Btf {
         return definition.members().stream()
                 .filter(member -> member.name().equals(memberName))
                 .findFirst()
-                .map(member -> resolve(resolve(member.type()).reference()));
+                .map(member -> resolve(resolve(member.type()).sizeOrType()));
     }
 
     private Optional<String> structName(BtfType type) {
@@ -144,7 +144,7 @@ public final class Btf {
     }
 
     private Struct describe(BtfType struct) {
-        return new Struct(struct.name(), struct.size(), fields(struct, 0).toList());
+        return new Struct(struct.name(), struct.sizeOrType(), fields(struct, 0).toList());
     }
 
     /** Lists a struct's fields. As in C, the members of an anonymous union count as fields of the enclosing struct. */
@@ -164,7 +164,7 @@ public final class Btf {
                 count *= type.count();
             }
             bigEndian |= BIG_ENDIAN.contains(type.name());
-            type = types.get(type.reference());
+            type = types.get(type.sizeOrType());
         }
         return new Field(member.name(), offset, size(type), count, bigEndian, structName(type));
     }
@@ -172,15 +172,15 @@ public final class Btf {
     private int size(BtfType type) {
         return switch (type.kind()) {
             case BtfType.POINTER -> 8;
-            case BtfType.ARRAY -> type.count() * size(resolve(type.reference()));
-            default -> type.size();
+            case BtfType.ARRAY -> type.count() * size(resolve(type.sizeOrType()));
+            default -> type.sizeOrType();
         };
     }
 
     private BtfType resolve(int id) {
         BtfType type = types.get(id);
         while (type.isAlias()) {
-            type = types.get(type.reference());
+            type = types.get(type.sizeOrType());
         }
         return type;
     }

@@ -64,7 +64,7 @@ final class BtfParser {
         int to = from + bytes.getInt(12);
         strings = header + bytes.getInt(16);
         List<BtfType> types = new ArrayList<>();
-        types.add(new BtfType(BtfType.VOID, "void", 0, 0, 0, List.of()));
+        types.add(new BtfType(BtfType.VOID, "void", 0, 0, List.of()));
         bytes.position(from);
         while (bytes.position() < to) {
             types.add(next());
@@ -79,34 +79,24 @@ final class BtfParser {
         int kind = info >>> 24 & 0x1f;
         int count = info & 0xffff;
         boolean bitFields = info < 0;
-        return switch (kind) {
+        int elements = 0;
+        List<Member> members = new ArrayList<>();
+        switch (kind) {
             case BtfType.STRUCT, BtfType.UNION, BtfType.SECTION, BtfType.ENUM, BtfType.ENUM64 -> {
-                List<Member> members = new ArrayList<>(count);
                 for (int i = 0; i < count; i++) {
                     members.add(member(kind, bitFields));
                 }
-                yield new BtfType(kind, name, sizeOrType, 0, 0, members);
             }
             case BtfType.ARRAY -> {
-                int element = bytes.getInt();
-                bytes.getInt();
-                yield new BtfType(kind, name, 0, element, bytes.getInt(), List.of());
+                sizeOrType = bytes.getInt();
+                bytes.getInt(); // the type of the index
+                elements = bytes.getInt();
             }
-            case BtfType.FUNCTION_PROTOTYPE -> {
-                bytes.position(bytes.position() + 8 * count);
-                yield plain(kind, name, sizeOrType);
-            }
-            case BtfType.INT, BtfType.VARIABLE, BtfType.DECLARATION_TAG -> {
-                bytes.getInt();
-                yield plain(kind, name, sizeOrType);
-            }
-            default -> plain(kind, name, sizeOrType);
-        };
-    }
-
-    private static BtfType plain(int kind, String name, int sizeOrType) {
-        boolean sized = kind == BtfType.INT || kind == BtfType.FLOAT;
-        return new BtfType(kind, name, sized ? sizeOrType : 0, sized ? 0 : sizeOrType, 0, List.of());
+            case BtfType.FUNCTION_PROTOTYPE -> bytes.position(bytes.position() + 8 * count);
+            case BtfType.INT, BtfType.VARIABLE, BtfType.DECLARATION_TAG -> bytes.getInt();
+            default -> {}
+        }
+        return new BtfType(kind, name, sizeOrType, elements, List.copyOf(members));
     }
 
     /** Reads a struct btf_enum, btf_enum64, btf_var_secinfo or btf_member, depending on the enclosing type. */

@@ -6,12 +6,11 @@ import java.util.List;
  * One raw entry of the BTF type section.
  *
  * @param kind a BTF_KIND_* constant
- * @param size the size in bytes, for the kinds that have a size
- * @param reference the type id of a pointer's target, an aliased type or an array's element
+ * @param sizeOrType the size in bytes, or the type id of a pointer's target, an aliased type or an array's element
  * @param count the number of array elements
  * @param members the fields of a struct with their bit offsets, the constants of an enum, or the variables of a section
  */
-record BtfType(int kind, String name, int size, int reference, int count, List<Member> members) {
+record BtfType(int kind, String name, int sizeOrType, int count, List<Member> members) {
 
     static final int VOID = 0;
     static final int INT = 1;
@@ -27,7 +26,6 @@ record BtfType(int kind, String name, int size, int reference, int count, List<M
     static final int FUNCTION_PROTOTYPE = 13;
     static final int VARIABLE = 14;
     static final int SECTION = 15;
-    static final int FLOAT = 16;
     static final int DECLARATION_TAG = 17;
     static final int TYPE_TAG = 18;
     static final int ENUM64 = 19;

@@ -28,7 +28,6 @@ public record MapInfo(
     public static final int PERCPU_ARRAY = 6;
     public static final int LRU_HASH = 9;
     public static final int LRU_PERCPU_HASH = 10;
-    public static final int QUEUE = 22;
     public static final int RINGBUF = 27;
 
     public static final int NO_PREALLOC = 1;

@@ -65,7 +65,7 @@ class HostRecordTest {
     @Test
     void restore_does_not_write_outside_the_sysctl_directory() throws IOException {
         Path victim = Files.writeString(directory.resolve("victim"), "as it was");
-        new Sysctls(record("sysctl\t../../.." + victim + "\t0")).restore();
+        new Sysctls(record("sysctl\t../../.." + victim + "\t0"), _ -> {}).restore();
         assertThat(victim).hasContent("as it was");
     }
 

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class BtfTest {
 
+    private static final int QUEUE = 22; // BPF_MAP_TYPE_QUEUE
+
     private static byte[] elf = {};
 
     @BeforeAll
@@ -59,8 +61,7 @@ class BtfTest {
                 .contains(
                         new Btf.MapDeclaration(
                                 "shapes", MapInfo.HASH, 1000, 0, Optional.empty(), 4, Optional.of("shape"), 32),
-                        new Btf.MapDeclaration(
-                                "waiting", MapInfo.QUEUE, 4, 0, Optional.empty(), 0, Optional.of("point"), 8),
+                        new Btf.MapDeclaration("waiting", QUEUE, 4, 0, Optional.empty(), 0, Optional.of("point"), 8),
                         new Btf.MapDeclaration(
                                 "numbers",
                                 MapInfo.ARRAY,
