@@ -16,7 +16,6 @@ import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.OwnFlowTable;
-import io.weir.dataplane.flows.ProxyNames;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
@@ -136,8 +135,7 @@ final class WeirTables implements AutoCloseable {
     OwnFlows ownFlows(Map<Integer, String> proxies) {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
-        return new OwnFlowTable(
-                objects, new FlowCommandCodec(new Jiffies(wire.hz()), new ProxyNames(() -> proxies)), own);
+        return new OwnFlowTable(objects, new FlowCommandCodec(new Jiffies(wire.hz()), () -> proxies), own);
     }
 
     /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */

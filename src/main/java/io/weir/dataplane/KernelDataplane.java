@@ -15,7 +15,6 @@ import io.weir.dataplane.flows.KernelFailures;
 import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.KernelPersistence;
 import io.weir.dataplane.flows.OwnFlowTable;
-import io.weir.dataplane.flows.ProxyNames;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTargets;
 import io.weir.dataplane.host.HostRecord;
@@ -348,16 +347,16 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }
 
-    /** Opens the table of peers' flows, usable until this object is closed. See {@link ProxyNames} for the supplier. */
+    /** Opens the table of peers' flows, usable until {@link #close}. {@link FlowCommandCodec} uses the names. */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
-        FlowCommandCodec codec = new FlowCommandCodec(loaded.jiffies(), new ProxyNames(proxyNames));
+        FlowCommandCodec codec = new FlowCommandCodec(loaded.jiffies(), proxyNames);
         return KernelErrors.translate(
                 () -> new ShadowTable(objects, commands, codec, tables.sources(), sourceNat::createPortIndex));
     }
 
-    /** Returns this node's own flows, for replication to peers. {@link ProxyNames} explains the supplier's contract. */
+    /** Returns this node's own flows, for replication to peers. {@link FlowCommandCodec} uses the names. */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
-        return new OwnFlowTable(objects, new FlowCommandCodec(loaded.jiffies(), new ProxyNames(proxyNames)), commands);
+        return new OwnFlowTable(objects, new FlowCommandCodec(loaded.jiffies(), proxyNames), commands);
     }
 
     @Override

@@ -71,12 +71,13 @@ final class AccessLogWriter implements AutoCloseable {
                     settings.bufferSize(),
                     Heap.ADVICE);
         }
+        LogFormat format = new LogFormat(settings.format(), ZoneId.systemDefault());
         AccessLogWriter writer = new AccessLogWriter(
                 stream.subscribeToEnds(Math.min(settings.bufferSize(), MAX_WAITING)),
                 new RotatingFile(settings.path(), (long) settings.maxFileSizeMb() * MEGABYTE, settings.maxFiles()),
-                LogFormat.of(settings.format(), ZoneId.systemDefault()),
+                format::closed,
                 failureLog.subscribe(FailureLog.KEPT),
-                LogFormat.ofFailures(settings.format(), ZoneId.systemDefault()),
+                format::failed,
                 POLL_INTERVAL);
         writer.thread.start();
         return writer;

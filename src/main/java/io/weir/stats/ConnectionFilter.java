@@ -23,15 +23,14 @@ public record ConnectionFilter(
                 && (state.isEmpty() || state.get() == flow.state())
                 && (client.isEmpty() || client.get().contains(flow.client().address()))
                 && (proxy.isEmpty() || proxy.equals(entry.proxy()))
-                && (target.isEmpty()
-                        || entry.target().isPresent()
-                                && hasTarget(entry.target().get(), flow));
+                && (target.isEmpty() || (entry.target().isPresent() && hasTarget(entry)));
     }
 
-    private boolean hasTarget(Endpoint found, Flow flow) {
+    private boolean hasTarget(Connections.Entry entry) {
+        Endpoint found = entry.target().orElseThrow();
         Endpoint wanted = target.orElseThrow();
         return wanted.hasPort()
-                ? wanted.equals(found.orPort(flow.target().port()))
+                ? wanted.equals(found.orPort(entry.flow().target().port()))
                 : wanted.address().equals(found.address()) && wanted.zone().equals(found.zone());
     }
 }

@@ -17,8 +17,10 @@ import java.util.function.Function;
 /**
  * Formats a line of the access log, without the line end. No part of it comes from the payload of a packet. Names are
  * escaped, so that they cannot end a line or a field.
+ *
+ * @param zone the time zone for the common log format; JSON uses UTC
  */
-final class LogFormat {
+record LogFormat(AccessLog.Format format, ZoneId zone) {
 
     /** The time format of the common log format: {@code 10/Oct/2000:13:55:36 -0700}. */
     private static final DateTimeFormatter CLF_TIME =
@@ -26,25 +28,22 @@ final class LogFormat {
 
     private static final Flow.Totals NO_TRAFFIC = new Flow.Totals(0, 0, 0, 0);
 
-    private LogFormat() {}
-
-    /** @param zone the time zone for the common log format; JSON uses UTC */
-    static Function<Sourced<Closed>, String> of(AccessLog.Format format, ZoneId zone) {
-        return closed -> format(Line.of(closed), format, zone);
+    String closed(Sourced<Closed> closed) {
+        return format(Line.of(closed));
     }
 
     /** Formats a failed connection with the same fields as a closed connection, so one log parser can read both. */
-    static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
-        return entry -> switch (entry) {
-            case FailedConnection failed -> format(Line.of(failed), format, zone);
-            case FailureLog.Omitted omitted -> format(Line.of(omitted), format, zone);
+    String failed(FailureLog.Entry entry) {
+        return switch (entry) {
+            case FailedConnection failed -> format(Line.of(failed));
+            case FailureLog.Omitted omitted -> format(Line.of(omitted));
         };
     }
 
-    private static String format(Line line, AccessLog.Format format, ZoneId zone) {
+    private String format(Line line) {
         return switch (format) {
             case JSON -> json(line);
-            case CLF -> commonLog(line, zone);
+            case CLF -> commonLog(line);
         };
     }
 
@@ -128,7 +127,7 @@ final class LogFormat {
      * The common log format, {@code client - proxy [time] "PROTOCOL vip target" ending bytes-to-client}, followed by
      * {@code bytes-to-target packets-to-target packets-to-client duration-ms} and the translated source, if any.
      */
-    private static String commonLog(Line line, ZoneId zone) {
+    private String commonLog(Line line) {
         Flow.Totals totals = line.totals();
         return line.part(connection -> connection.client().address()).orElse("-") + " - "
                 + line.proxy().map(LogFormat::unquoted).orElse("-")

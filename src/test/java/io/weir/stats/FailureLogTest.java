@@ -46,7 +46,7 @@ class FailureLogTest {
     void the_common_log_format_uses_the_same_fields_for_failed_and_closed_connections() {
         source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
 
-        assertThat(LogFormat.ofFailures(AccessLog.Format.CLF, ZoneOffset.UTC).apply(source.waiting.remove()))
+        assertThat(new LogFormat(AccessLog.Format.CLF, ZoneOffset.UTC).failed(source.waiting.remove()))
                 .isEqualTo(
                         "198.51.100.7 - web [01/Jan/1970:00:00:00 +0000] \"TCP 192.0.2.80:80 10.0.0.1:8080\" unanswered 0 0 0 0 0");
     }

@@ -22,9 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogFormatTest {
 
     private static final ZoneId ZONE = ZoneId.of("America/New_York");
-    private static final Function<Sourced<FlowEvent.Closed>, String> JSON = LogFormat.of(AccessLog.Format.JSON, ZONE);
+    private static final Function<Sourced<FlowEvent.Closed>, String> JSON =
+            new LogFormat(AccessLog.Format.JSON, ZONE)::closed;
     private static final Function<Sourced<FlowEvent.Closed>, String> COMMON_LOG =
-            LogFormat.of(AccessLog.Format.CLF, ZONE);
+            new LogFormat(AccessLog.Format.CLF, ZONE)::closed;
 
     private static Sourced<FlowEvent.Closed> plain(FlowEvent.Closed closed) {
         return new Sourced<>(closed, Optional.empty());

@@ -45,7 +45,7 @@ public final class Attachments {
     /** A request to attach to an interface, with the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
-    /** The properties of a NIC that decide whether its driver accepts XDP. Only a bond has members. */
+    /** The properties of a NIC that decide whether its driver accepts XDP. {@code members} are a bond's NICs. */
     private record Nic(int mtu, int offloads, Set<Integer> members) {
 
         static Nic of(HostLinks host, NetworkLink link) {
@@ -252,7 +252,7 @@ public final class Attachments {
             if (link != null && link.name().equals(name) && needsReattach(link, before.nic(), Nic.of(host, link))) {
                 beforeDetach.accept(name);
                 xdp.detach(name);
-                attachAgain(host, link, before.hook());
+                reattachOrUseTc(host, link, before.hook());
             }
         });
     }
@@ -263,8 +263,7 @@ public final class Attachments {
         return runsXdp ? before.mtu() != now.mtu() : !before.equals(now);
     }
 
-    /** Reattaches the data path to an interface, and falls back to TC if the driver now refuses XDP. */
-    private void attachAgain(HostLinks host, NetworkLink link, Image.Hook hook) {
+    private void reattachOrUseTc(HostLinks host, NetworkLink link, Image.Hook hook) {
         try {
             attach(link.name(), hook);
         } catch (DataplaneException refused) {

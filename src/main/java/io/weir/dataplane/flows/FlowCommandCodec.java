@@ -14,14 +14,31 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
-/** Converts between replicated flows and the data path's commands and records. */
-public record FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
+/** Converts between replicated flows and the data path's commands and records. Not thread-safe. */
+public final class FlowCommandCodec {
 
     /** The cap on a flow's age, in jiffies. It is well below 2^31, where 32-bit time comparisons overflow. */
     private static final long MAX_AGE = 1L << 30;
+
+    /** The largest proxy number that fits in a flow record. It is never assigned. */
+    private static final int UNKNOWN_PROXY = 0xffffff;
+
+    private final Jiffies jiffies;
+    private final Supplier<Map<Integer, String>> proxyNames;
+    private Map<Integer, String> knownNames = Map.of();
+    private Map<String, Integer> proxyNumbers = Map.of();
+
+    /** @param proxyNames supplies the proxies' names by number, as a new immutable map after each change */
+    public FlowCommandCodec(Jiffies jiffies, Supplier<Map<Integer, String>> proxyNames) {
+        this.jiffies = jiffies;
+        this.proxyNames = proxyNames;
+    }
 
     public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeKey(command, client, vip, protocol);
@@ -54,7 +71,7 @@ public record FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
         FlowOrder.AGE.set(command, ticks(flow.ageMillis()));
         FlowOrder.IDLE.set(command, ticks(flow.idleMillis()));
         FlowOrder.OWNER.set(command, owner);
-        FlowOrder.proxy(command, proxies.number(flow.proxy()));
+        FlowOrder.proxy(command, proxyNumber(flow.proxy()));
         FlowOrder.WORK.set(command, work);
         FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
@@ -78,7 +95,17 @@ public record FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
     }
 
     boolean hasUnknownProxy(FlowRecord flow) {
-        return proxies.number(flow.proxy()) == ProxyNames.UNKNOWN;
+        return proxyNumber(flow.proxy()) == UNKNOWN_PROXY;
+    }
+
+    private int proxyNumber(String proxy) {
+        Map<Integer, String> latest = proxyNames.get();
+        if (latest != knownNames) {
+            knownNames = latest;
+            proxyNumbers = new HashMap<>();
+            latest.forEach((number, name) -> proxyNumbers.put(name, number));
+        }
+        return proxyNumbers.getOrDefault(proxy, UNKNOWN_PROXY);
     }
 
     private long ticks(long millis) {
@@ -93,7 +120,7 @@ public record FlowCommandCodec(Jiffies jiffies, ProxyNames proxies) {
                 stored.client(),
                 stored.vip(),
                 new Endpoint(target.address(), Optional.empty(), target.port()),
-                proxies.name(stored.proxy()),
+                proxyNames.get().getOrDefault(stored.proxy(), ""),
                 jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.CREATED), now)),
                 jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now)),
                 stored.splice(),

@@ -18,6 +18,7 @@ import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.Reason;
+import io.weir.stats.Reason.Verdict;
 import io.weir.stats.diagnosis.Frame;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.TracedPacket;
@@ -111,12 +112,6 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // A packet counts as forwarded if the data path sent it, even back to its sender, or if it passed egress.
-        Reason.Verdict defaultVerdict = switch (verdict) {
-            case DiagnosisAbi.TRACE_DROPPED -> Reason.Verdict.DROPPED;
-            case DiagnosisAbi.TRACE_SENT -> Reason.Verdict.FORWARDED;
-            default -> hook == DiagnosisAbi.TRACE_EGRESS ? Reason.Verdict.FORWARDED : Reason.Verdict.PASSED;
-        };
         return new TracedPacket(
                 ends.time(Trace.TIME),
                 HOOKS.getOrDefault(hook, ""),
@@ -124,16 +119,25 @@ final class KernelTrace implements Inspection.Trace {
                 ends.proxy().flatMap(names::proxy),
                 ends.client(),
                 ends.target(),
-                reason.map(Reason::verdict)
-                        .filter(named -> named != Reason.Verdict.FORWARDED
-                                && (named != Reason.Verdict.PASSED_REWRITTEN || verdict != DiagnosisAbi.TRACE_SENT))
-                        .orElse(defaultVerdict)
-                        .text(),
+                verdict(reason.orElse(Reason.NONE), verdict, hook).text(),
                 reason.map(Reason::text),
                 frame(record, Trace.IN, Trace.LENGTH_IN),
                 verdict == DiagnosisAbi.TRACE_DROPPED
                         ? Optional.empty()
                         : Optional.of(frame(record, Trace.OUT, Trace.LENGTH_OUT)));
+    }
+
+    private static Verdict verdict(Reason reason, int action, int hook) {
+        boolean isSent = action == DiagnosisAbi.TRACE_SENT;
+        Verdict counted = reason.verdict();
+        if (counted != Verdict.FORWARDED && (counted != Verdict.PASSED_REWRITTEN || !isSent)) {
+            return counted;
+        }
+        if (action == DiagnosisAbi.TRACE_DROPPED) {
+            return Verdict.DROPPED;
+        }
+        // A packet counts as forwarded if the data path sent it, even back to its sender, or if it passed egress.
+        return isSent || hook == DiagnosisAbi.TRACE_EGRESS ? Verdict.FORWARDED : Verdict.PASSED;
     }
 
     private static Frame frame(MemorySegment record, Field bytes, Field length) {

@@ -70,7 +70,7 @@ public final class ShadowTable implements Shadows {
 
     /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
     public static void forgetAll(BpfMaps maps, FlowCommands commands, Jiffies jiffies) {
-        FlowCommandCodec codec = new FlowCommandCodec(jiffies, new ProxyNames(Map::of));
+        FlowCommandCodec codec = new FlowCommandCodec(jiffies, Map::of);
         ShadowTable table = new ShadowTable(maps, commands, codec, new SourceTable(maps), () -> {});
         table.owners().forEach(table::forget);
     }

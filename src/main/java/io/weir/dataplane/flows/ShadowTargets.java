@@ -25,8 +25,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShadowTargets.class);
 
-    /** How long the result of a flow table scan is reused. */
-    private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
+    private static final long MAX_SCAN_AGE_NANOS = Duration.ofSeconds(20).toNanos();
 
     private final BpfMaps maps;
     private final TargetTable targets;
@@ -54,7 +53,7 @@ public final class ShadowTargets implements AutoCloseable {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.map(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;
         }
-        if (idle.isPresent() && System.nanoTime() - scannedAt < FRESH_NANOS) {
+        if (idle.isPresent() && System.nanoTime() - scannedAt < MAX_SCAN_AGE_NANOS) {
             return targets.at(target)
                     .map(ShadowTargets::withoutZone)
                     .filter(endpoint -> !idle.get().contains(endpoint))

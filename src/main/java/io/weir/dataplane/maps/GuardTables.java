@@ -21,8 +21,7 @@ public final class GuardTables {
 
     private final Map<Integer, IpAddress> targets = new HashMap<>();
 
-    /** The number of targets that use each address. */
-    private final Map<IpAddress, Integer> uses = new HashMap<>();
+    private final Map<IpAddress, Integer> targetCounts = new HashMap<>();
 
     public GuardTables(BpfMap hosts, BpfMap links) {
         this.hosts = hosts;
@@ -33,7 +32,7 @@ public final class GuardTables {
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
         hosts().stream()
-                .filter(address -> !uses.containsKey(address))
+                .filter(address -> !targetCounts.containsKey(address))
                 .map(OwnAddress::encode)
                 .forEach(hosts::remove);
     }
@@ -45,10 +44,10 @@ public final class GuardTables {
             return;
         }
         remove(index);
-        if (!uses.containsKey(address)) {
+        if (!targetCounts.containsKey(address)) {
             hosts.put(OwnAddress.encode(address), BpfMap.word(1));
         }
-        uses.merge(address, 1, Integer::sum);
+        targetCounts.merge(address, 1, Integer::sum);
         targets.put(index, address);
     }
 
@@ -57,10 +56,10 @@ public final class GuardTables {
         if (before == null) {
             return;
         }
-        if (uses.getOrDefault(before, 0) == 1) {
+        if (targetCounts.getOrDefault(before, 0) == 1) {
             hosts.remove(OwnAddress.encode(before));
         }
-        uses.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
+        targetCounts.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
         targets.remove(index);
     }
 

@@ -33,12 +33,12 @@ public final class SettingsTable implements AutoCloseable {
 
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
-    private static final Limit SOURCE_LIMIT = new Limit(
+    private static final LimitFields SOURCE_LIMIT = new LimitFields(
             Settings.SOURCE_RATE,
             Settings.SOURCE_BURST,
             NodeAbi.SETTINGS_LIMIT_SOURCES,
             NodeAbi.SETTINGS_PROVEN_SOURCES);
-    private static final Limit TARGET_LIMIT = new Limit(
+    private static final LimitFields TARGET_LIMIT = new LimitFields(
             Settings.TARGET_RATE,
             Settings.TARGET_BURST,
             NodeAbi.SETTINGS_LIMIT_TARGETS,
@@ -46,8 +46,7 @@ public final class SettingsTable implements AutoCloseable {
 
     private final MappedArray memory;
 
-    /** The fields and flags in which a rate limit is stored. */
-    private record Limit(Field perSecond, Field burst, int enabledFlag, int handshakesFlag) {}
+    private record LimitFields(Field perSecond, Field burst, int enabledFlag, int handshakesFlag) {}
 
     public SettingsTable(BpfMap map) {
         this.memory = map.map();
@@ -167,7 +166,7 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /** Writes a rate limit, and returns the flags that enable it. */
-    private int write(Limit limit, Optional<Rate> rate) {
+    private int write(LimitFields limit, Optional<Rate> rate) {
         if (rate.isEmpty()) {
             return 0;
         }
@@ -176,7 +175,7 @@ public final class SettingsTable implements AutoCloseable {
         return limit.enabledFlag() | (rate.get().count() == Rate.Count.HANDSHAKES ? limit.handshakesFlag() : 0);
     }
 
-    private Optional<Rate> read(Limit limit, long flags) {
+    private Optional<Rate> read(LimitFields limit, long flags) {
         Rate.Count count = (flags & limit.handshakesFlag()) != 0 ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS;
         return (flags & limit.enabledFlag()) == 0
                 ? Optional.empty()

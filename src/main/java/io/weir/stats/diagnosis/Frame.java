@@ -36,7 +36,7 @@ public final class Frame {
     /** A summary of addresses, ports and flags, similar to tcpdump's. */
     public String text() {
         try {
-            int at = networkHeader();
+            int at = ipHeaderOffset();
             return word(at - 2) == IPV4 || word(at - 2) == IPV6 ? ip(at) : length + " bytes";
         } catch (IndexOutOfBoundsException cutOff) {
             return length + " bytes";
@@ -45,15 +45,14 @@ public final class Frame {
 
     public boolean isIcmp() {
         try {
-            int at = networkHeader();
+            int at = ipHeaderOffset();
             return word(at - 2) == IPV4 ? octet(at + 9) == 1 : word(at - 2) == IPV6 && octet(at + 6) == 58;
         } catch (IndexOutOfBoundsException cutOff) {
             return false;
         }
     }
 
-    /** The offset after the Ethernet header and its VLAN tags. */
-    private int networkHeader() {
+    private int ipHeaderOffset() {
         int at = ETHERNET;
         while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {
             at += 4;

@@ -19,7 +19,7 @@ public final class ShadowTables {
         return new ShadowTable(
                 objects,
                 commands,
-                new FlowCommandCodec(new Jiffies(hz), new ProxyNames(proxyNames)),
+                new FlowCommandCodec(new Jiffies(hz), proxyNames),
                 new SourceTable(objects::map),
                 () -> {});
     }
