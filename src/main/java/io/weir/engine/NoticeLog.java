@@ -6,6 +6,7 @@ import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
 import java.util.Locale;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,10 +53,10 @@ public final class NoticeLog {
                 boolean isDown = status == HealthTrack.Status.UNHEALTHY;
                 yield new Line(isDown, "target " + target + " is " + word(status) + (isDown ? because(error) : ""));
             }
-            case Notice.ForcedNotice(var target, var healthy)
-            when healthy.isEmpty() -> new Line(false, "target " + target + " follows its health checks again");
-            case Notice.ForcedNotice(var target, var healthy) ->
-                new Line(false, "target " + target + " is declared " + (healthy.get() ? "healthy" : "unhealthy"));
+            case Notice.ForcedNotice(var target, var healthy) -> {
+                Optional<String> forced = healthy.map(isUp -> isUp ? " is declared healthy" : " is declared unhealthy");
+                yield new Line(false, "target " + target + forced.orElse(" follows its health checks again"));
+            }
             case Notice.CircuitNotice(var target, CircuitStatus _, var to) -> {
                 boolean isOpen = to.state() == CircuitStatus.State.OPEN;
                 yield new Line(isOpen, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));

@@ -45,7 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** Entering standby may take this long: enough for a new peer to synchronize, and for 3 checks by keepalived. */
+    /** The timeout of each step into standby: enough for a new peer to synchronize, and for 3 checks by keepalived. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -137,7 +137,7 @@ public sealed interface Drain {
                 && counted.uncounted().isEmpty()) {
             return Transition.to(new Completed(counted, now), "all connections have ended");
         }
-        if (now >= nextChange().orElse(Long.MAX_VALUE)) {
+        if (this instanceof Draining && !isFailover() && now >= counted.deadline()) {
             String left = Plural.of(counted.current(), "connection was", "connections were") + " left after ";
             return Transition.to(
                     new TimedOut(counted, now), left + counted.timeout().toMillis() + " ms");

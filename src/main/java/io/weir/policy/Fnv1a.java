@@ -2,7 +2,10 @@ package io.weir.policy;
 
 import java.nio.charset.StandardCharsets;
 
-/** 64-bit FNV-1a (RFC 9923, section 2). The last bytes hardly affect the upper bits, unless {@link #mix} is applied. */
+/**
+ * The 64-bit FNV-1a hash (RFC 9923, section 2). Its upper bits hardly depend on the last input bytes, so apply {@link
+ * #mix} before using only some of the bits.
+ */
 public final class Fnv1a {
 
     private static final long OFFSET_BASIS = 0xCBF29CE484222325L;

@@ -55,8 +55,9 @@ public record Imbalance(List<Load> loads, int absent) {
 
     /** How many connections each target has above its share. The number is negative if the target has too few. */
     public int[] surplus() {
-        int[] surplus = shares();
-        Arrays.setAll(surplus, i -> loads.get(i).open() - surplus[i]);
+        int[] shares = shares();
+        int[] surplus = new int[shares.length];
+        Arrays.setAll(surplus, i -> loads.get(i).open() - shares[i]);
         return surplus;
     }
 

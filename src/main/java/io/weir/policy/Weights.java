@@ -64,7 +64,7 @@ public final class Weights {
             }
         }
 
-        /** No target is healthy, so this one keeps its weight as a last resort, despite its {@code own} failure. */
+        /** No target is healthy, so all keep their weights as a last resort. {@code own} is why this target failed. */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {

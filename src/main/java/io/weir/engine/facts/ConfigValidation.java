@@ -61,7 +61,8 @@ final class ConfigValidation {
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
         for (ProxyOption<Optional<Prefixes>> option : LISTS) {
-            if (proxy.option(option).orElse(null) instanceof Prefixes named && !named.isRead()) {
+            Prefixes named = proxy.option(option).orElse(null);
+            if (named != null && !named.isRead()) {
                 Prefixes read = state.proxies().stream()
                         .flatMap(running -> LISTS.stream().flatMap(each -> running.option(each).stream()))
                         .filter(list -> list.file().equals(named.file()))

@@ -93,7 +93,7 @@ public record State(
                 new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
     }
 
-    /** Requires a configuration. */
+    /** @throws RefusedException if no configuration has been applied yet */
     public Settings settings() {
         return requireDesired().settings();
     }

@@ -103,7 +103,7 @@ final class Installer {
                     }
                 }
                 case Write.Detach(String name) -> {
-                    // After a failed attach, stay attached: a rollback would need the old interfaces.
+                    // If attaching to another interface has failed, do not detach: a rollback would need this one.
                     if (!newFailures.isEmpty() || !tryHook(write, name, now, newFailures)) {
                         restore(hooks, name, before);
                     }

@@ -112,7 +112,7 @@ final class Reconciliation {
 
     /**
      * Applies the peers' events, and then the local ones. Only changes after the latest {@code peerUpdates.begin()} are
-     * sent, so the second call of it keeps the peers from getting their own changes back.
+     * sent to the peers. Calling it again between the two steps keeps the peers from getting their own changes back.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());

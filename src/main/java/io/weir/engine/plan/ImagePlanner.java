@@ -101,7 +101,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Allocates ids and tables for new and changed proxies. This comes first, so that no shared id is freed. */
+    /** Allocates ids and tables for new and changed proxies. Must precede the releases, which could free shared ids. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));

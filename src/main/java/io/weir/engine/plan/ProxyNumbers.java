@@ -88,9 +88,8 @@ final class ProxyNumbers {
                     continue;
                 }
                 for (String name : state.observed().interfaces(proxy)) {
-                    if (state.link(name).orElse(null) instanceof Event.Link link) {
-                        keys.addAll(ServiceKey.of(Optional.empty(), link.index(), ports, protocol));
-                    }
+                    Optional<Integer> link = state.link(name).map(Event.Link::index);
+                    link.ifPresent(index -> keys.addAll(ServiceKey.of(Optional.empty(), index, ports, protocol)));
                 }
             }
         }

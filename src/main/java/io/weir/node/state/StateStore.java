@@ -169,8 +169,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the observations last. Just after an upgrade, their old file can be the only record of the drains,
-        // which a crash between the two writes would otherwise lose.
+        // Write the observations last. Just after an upgrade, their old file can be the only record of the drains. If
+        // that file were overwritten first, a crash between the two writes would lose the drains.
         observations.write(observationsOf(state));
     }
 
