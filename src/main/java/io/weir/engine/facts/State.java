@@ -123,8 +123,17 @@ public record State(
         return observed.links();
     }
 
-    public Optional<Event.Link> link(String name) {
-        return links().map(links -> links.get(name));
+    public boolean hasLink(String name) {
+        return linkIndex(name) != 0;
+    }
+
+    /** Returns the kernel's index of an interface, or 0 if the interface is not known. */
+    public int linkIndex(String name) {
+        return links().orElse(Map.of()).get(name) instanceof Event.Link link ? link.index() : 0;
+    }
+
+    public boolean isDetachedByOperator(String interfaceName) {
+        return !overrides.getOrDefault(interfaceName, true);
     }
 
     /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */

@@ -206,7 +206,7 @@ public final class StateFold {
     /** Attaches or detaches interfaces. A missing interface can only be detached, and only if it is still in use. */
     private static State overridden(State state, List<String> names, boolean attached) {
         for (String name : names) {
-            boolean isMissing = state.links().isPresent() && state.link(name).isEmpty();
+            boolean isMissing = state.links().isPresent() && !state.hasLink(name);
             if (isMissing && (attached || !isInUse(state, name))) {
                 throw new RefusedException(Reason.UNKNOWN_INTERFACE, "there is no interface '" + name + "'");
             }

@@ -47,11 +47,19 @@ public record Image(
         return new Image(targets, slots, groups, services, routes, ports, Map.copyOf(other), parameters);
     }
 
-    public Set<Integer> usedGroups() {
-        Set<Integer> used = new HashSet<>();
-        services.values().forEach(service -> used.add(service.group()));
-        routes.values().forEach(route -> used.add(route.group()));
-        return used;
+    public Set<Integer> groupIds() {
+        Set<Integer> ids = new HashSet<>();
+        services.forEach((_, service) -> ids.add(service.group()));
+        routes.forEach((_, route) -> ids.add(route.group()));
+        groups.forEach((key, _) -> ids.add(key.group()));
+        return ids;
+    }
+
+    public Set<Integer> proxyIds() {
+        Set<Integer> ids = new HashSet<>();
+        services.forEach((_, service) -> ids.add(service.proxy()));
+        routes.forEach((route, _) -> ids.add(route.proxy()));
+        return ids;
     }
 
     /**

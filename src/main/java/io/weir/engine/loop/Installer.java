@@ -4,7 +4,6 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.Purpose;
-import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Dataplane.Attachment;
@@ -12,7 +11,6 @@ import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
 import io.weir.engine.image.ImageDiff;
 import io.weir.engine.image.Write;
-import io.weir.engine.plan.Hooks;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
@@ -176,7 +174,7 @@ final class Installer {
     List<HookStatus> hookStatuses(State state, ImagePlan plan) {
         Map<String, Attachment> reported = dataplane.attachments();
         Map<String, Hook> hooks = installed.map(Image::hooks).orElse(Map.of());
-        Map<String, Set<Purpose>> interfaces = Hooks.purposes(state, plan.replies());
+        Map<String, Set<Purpose>> interfaces = plan.hooks().purposes(state);
         plan.image().hooks().keySet().forEach(name -> interfaces.putIfAbsent(name, Set.of()));
         List<HookStatus> statuses = new ArrayList<>();
         interfaces.forEach((name, purposes) -> {
@@ -189,14 +187,14 @@ final class Installer {
 
     private HookStatus hookStatus(
             String name, Set<Purpose> purposes, Optional<Attachment> attachment, State state, ImagePlan plan) {
-        int index = state.link(name).map(Event.Link::index).orElse(0);
+        int index = state.linkIndex(name);
         if (index == 0) {
             String text = attachment.isPresent()
                     ? "the interface was renamed: correct the configuration"
                     : "there is no interface of this name";
             return new HookStatus(name, purposes, 0, attachment.map(Attachment::mode), text);
         }
-        if (Hooks.isDetachedByOperator(state, name)) {
+        if (state.isDetachedByOperator(name)) {
             return new HookStatus(name, purposes, index, Optional.empty(), "detached by the operator");
         }
         if (hookFailures.get(name) instanceof HookFailure failure) {

@@ -10,7 +10,6 @@ import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Mailbox.PendingCommand;
-import io.weir.engine.plan.Hooks;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
@@ -308,8 +307,7 @@ final class Reconciliation {
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
-                .filter(error ->
-                        !Hooks.isOnlyForReplies(state, plan.orElseThrow().replies(), error.getKey()))
+                .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
                 .toList();
     }

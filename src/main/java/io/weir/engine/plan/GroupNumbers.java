@@ -7,14 +7,12 @@ import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.IpAddress.Family;
-import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +29,8 @@ final class GroupNumbers {
     static final int CAPACITY = 32_768;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
-    private final UseCounts uses;
+    private final NumberPool pool;
     private final Map<Integer, Long> freed;
-    private final BitSet taken;
     private final Set<Integer> inMaps;
     private final TableNumbers tables;
     private final long now;
@@ -42,27 +39,26 @@ final class GroupNumbers {
     private final Map<GroupKind, Integer> added = new LinkedHashMap<>();
 
     private final Set<GroupKind> released = new LinkedHashSet<>();
-    private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
+    private final Map<Integer, Set<@Nullable GroupKind>> switches = new TreeMap<>();
 
     /**
      * @param inMaps the numbers that the BPF maps still contain, and that therefore cannot be reused yet
-     * @param unclaimed the groups that were found in the maps after a restart. They are freed unless a listener or
-     *     route claims them
+     * @param isRecovered whether {@code before} was read from the maps after a restart. Its groups are then freed
+     *     unless a listener or route claims them
      */
-    GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
+    GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;
         this.tables = tables;
         this.now = now;
         numbers = before.numbers().edit();
-        uses = before.uses().copy();
-        taken = (BitSet) before.taken().clone();
-        released.addAll(unclaimed);
-        freed = ReuseDelay.expire(before.freed(), inMaps, now, taken::clear);
+        pool = before.pool().copy();
+        released.addAll(isRecovered ? before.numbers().keySet() : Set.of());
+        freed = ReuseDelay.expire(before.freed(), inMaps, now, pool.taken::clear);
     }
 
     void claim(GroupKind kind) {
         Integer number = numbers.get(kind);
-        int users = number == null ? added.merge(kind, 1, Integer::sum) : uses.add(number, 1);
+        int users = number == null ? added.merge(kind, 1, Integer::sum) : pool.addUses(number, 1);
         if (users == 1) {
             tables.use(kind, 1);
         }
@@ -70,31 +66,27 @@ final class GroupNumbers {
 
     /** Decrements a group's reference count. Make all {@link #claim} calls first, so that no used group is freed. */
     void release(GroupKind kind) {
-        if (uses.add(of(kind), -1) == 0) {
+        if (pool.addUses(of(kind), -1) == 0) {
             tables.use(kind, -1);
             released.add(kind);
         }
     }
 
     int of(GroupKind kind) {
-        Integer number = numbers.get(kind);
-        if (number == null) {
-            throw new IllegalStateException("a group without a number: " + kind);
-        }
-        return number;
+        return Objects.requireNonNull(numbers.get(kind), "a group has no number");
     }
 
     /** Records that a listener or route has switched from the group with this number to another group, or to none. */
     void switches(int number, @Nullable GroupKind to) {
-        if (uses.of(number) == 0) {
-            switches.computeIfAbsent(number, _ -> new HashSet<>()).add(Optional.ofNullable(to));
+        if (pool.uses(number) == 0) {
+            switches.computeIfAbsent(number, _ -> new HashSet<>()).add(to);
         }
     }
 
     /** The groups that no listener or route uses any more. */
     Set<GroupKind> gone() {
         Set<GroupKind> gone = new LinkedHashSet<>(released);
-        gone.removeIf(kind -> uses.of(of(kind)) > 0);
+        gone.removeIf(kind -> pool.uses(of(kind)) > 0);
         return gone;
     }
 
@@ -119,27 +111,24 @@ final class GroupNumbers {
         }
         Map<GroupKind, Integer> inherited = new HashMap<>();
         switches.forEach((number, kinds) -> {
-            GroupKind successor = kinds.iterator().next().orElse(null);
+            GroupKind successor = kinds.iterator().next();
             if (kinds.size() == 1 && successor != null && added.containsKey(successor)) {
                 inherited.putIfAbsent(successor, number);
             }
         });
-        inherited.values().forEach(taken::set);
+        inherited.values().forEach(pool.taken::set);
         added.forEach((kind, users) -> {
             Integer before = inherited.get(kind);
             int number = before == null ? nextFree() : before;
-            taken.set(number);
+            pool.taken.set(number);
             freed.remove(number);
             numbers.put(kind, number);
-            uses.add(number, users);
+            pool.addUses(number, users);
         });
     }
 
     private int nextFree() {
-        int number = taken.nextClearBit(Ids.FIRST);
-        while (inMaps.contains(number)) {
-            number = taken.nextClearBit(number + 1);
-        }
+        int number = pool.nextFree(inMaps::contains);
         if (number >= CAPACITY) {
             throw new RefusedException(Reason.NO_ROOM, "no room for another group: " + (CAPACITY - 1) + " are in use");
         }
@@ -147,6 +136,6 @@ final class GroupNumbers {
     }
 
     Ids.Groups done() {
-        return new Ids.Groups(numbers.done(), uses, Collections.unmodifiableMap(freed), taken);
+        return new Ids.Groups(numbers.done(), pool, freed);
     }
 }

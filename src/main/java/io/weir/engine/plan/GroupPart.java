@@ -11,9 +11,9 @@ import java.util.Map;
  * of its targets changes. Instances are compared by identity.
  *
  * @param persistent whether the target is chosen by the client's address alone
- * @param kind the group's Maglev tables; empty while no listener uses the group
+ * @param served whether a listener or route uses the group. An unused group has no Maglev tables in {@code kind}'s Maglev tables; empty while no listener uses the group
  */
-record GroupPart(Group group, boolean persistent, GroupKind kind, List<TargetStatus> status) {
+record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
 
     /** Adds the targets' {@code :max-connections} to {@code limits}, by target index. The lowest limit wins. */
     void addLimits(Map<Integer, Integer> limits) {

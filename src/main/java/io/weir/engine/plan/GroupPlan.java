@@ -81,7 +81,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /** A configured or discovered target. A host name counts as one server, even if it has several addresses. */
     private record Server(Target target, List<Endpoint> endpoints, int tier) {}
 
-    static GroupPlan of(Group group, Proxy proxy, WeightInputs inputs, TableOrder order, State state) {
+    static GroupPlan of(Group group, Proxy proxy, WeightInputs inputs, boolean isByClient, State state) {
+        TableOrder order = inputs.order(isByClient);
         Optional<Family> vipFamily = proxy.listen().family().filter(_ -> proxy.hasTunnel());
         Set<Endpoint> tunnelled = new HashSet<>();
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
@@ -233,7 +234,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
     /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
     static boolean isReachable(Endpoint endpoint, State state) {
-        return endpoint.zone().isEmpty() || state.link(endpoint.zone().get()).isPresent();
+        return endpoint.zone().isEmpty() || state.hasLink(endpoint.zone().get());
     }
 
     /** Collects the weights for the IPv4 or IPv6 table. An endpoint listed twice gets the sum of its weights. */

@@ -5,6 +5,7 @@ import io.weir.engine.facts.State;
 import io.weir.engine.facts.StateMaps;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.Hook;
+import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
@@ -13,46 +14,64 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Decides to which interfaces the data path should be attached, and why. */
-public final class Hooks {
+/**
+ * Decides to which interfaces the data path should be attached, and why.
+ *
+ * @param replies the interfaces that lead to the targets; see also {@link #LOOPBACK_ADDRESS}
+ */
+public record Hooks(Set<String> replies) {
 
+    static final Hooks NONE = new Hooks(Set.of());
     static final String LOOPBACK = "lo";
 
-    private Hooks() {}
+    /** The pseudo interface name for targets on a loopback address. No real interface can have this name. */
+    private static final String LOOPBACK_ADDRESS = "loopback address";
 
-    static Map<String, Hook> wanted(State state, ReplyPaths replies, Image installed) {
+    /** @param paths the interface that leads to each target */
+    static Hooks of(Map<Endpoint, String> paths, Ids.Targets targets) {
+        Set<String> names = new HashSet<>();
+        targets.ids().forEach((target, _) -> {
+            String name = target.address().isLoopback() ? LOOPBACK_ADDRESS : paths.get(target);
+            if (name != null) {
+                names.add(name);
+            }
+        });
+        return new Hooks(names);
+    }
+
+    Map<String, Hook> wanted(State state, Image installed) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
-        for (String name : purposes(state, replies).keySet()) {
+        for (String name : purposes(state).keySet()) {
             // Use TC mode on the loopback interface if Weir attaches there for local clients, or automatically for the
             // targets' replies. That interface has no native XDP, and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
-                    && (isOnlyForReplies(state, replies, name)
+                    && (isOnlyForReplies(state, name)
                             || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
-            state.link(name)
-                    .map(link -> new Hook(link.index(), needsTc ? Settings.XdpMode.TC : mode))
-                    .or(() -> renamed(state, installed, name))
-                    .ifPresent(hook -> hooks.put(name, hook));
+            if (state.hasLink(name)) {
+                hooks.put(name, new Hook(state.linkIndex(name), needsTc ? Settings.XdpMode.TC : mode));
+            } else if (installed.hooks().get(name) instanceof Hook hook && isRenamed(state, hook)) {
+                hooks.put(name, hook); // renaming an interface does not detach Weir
+            }
         }
         if (state.observed().paths().isEmpty()
                 && state.settings().replyInterfaces().isEmpty()) {
             keepInstalled(state, installed, hooks);
         }
-        hooks.keySet().removeIf(name -> isDetachedByOperator(state, name));
+        hooks.keySet().removeIf(state::isDetachedByOperator);
         return hooks;
     }
 
     /** Returns the interfaces that Weir should attach to, each with its reasons. Some may not exist at the moment. */
-    public static Map<String, Set<Purpose>> purposes(State state, ReplyPaths replies) {
+    public Map<String, Set<Purpose>> purposes(State state) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Set<String> listening = new HashSet<>();
         state.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy)));
         listening.forEach(name -> add(purposes, name, Purpose.LISTEN));
-        List<String> replying = state.settings().replyInterfaces().orElseGet(() -> replyInterfaces(state, replies));
+        List<String> replying = state.settings().replyInterfaces().orElseGet(() -> replyInterfaces(state));
         replying.forEach(name -> add(purposes, name, Purpose.REPLY));
         StateMaps.keys(state.overrides(), attached -> attached).forEach(name -> add(purposes, name, Purpose.OPERATOR));
         return purposes;
@@ -69,37 +88,32 @@ public final class Hooks {
      * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
      * interface. Translated connections that are still open to a target on this host then hang.
      */
-    private static List<String> replyInterfaces(State state, ReplyPaths replies) {
-        Set<String> names = new HashSet<>(replies.interfaces());
+    private List<String> replyInterfaces(State state) {
+        Set<String> names = new HashSet<>(replies);
         boolean sharesFlows = state.settings().control().cluster().sharesFlows();
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
         // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
         // and IPv6. Flows taken over from a peer do not matter here, because peers cannot reach such a target.
-        if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
-                && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
+        if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }
         return List.copyOf(names);
     }
 
     /** Whether this interface was chosen from the routing table, and only to receive the targets' replies. */
-    public static boolean isOnlyForReplies(State state, ReplyPaths replies, String name) {
+    public boolean isOnlyForReplies(State state, String name) {
         return state.settings().replyInterfaces().isEmpty()
-                && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
+                && Set.of(Purpose.REPLY).equals(purposes(state).get(name));
     }
 
     private static void add(Map<String, Set<Purpose>> purposes, String name, Purpose purpose) {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** Finds the attachment of an interface whose name used to be {@code name}. Renaming does not detach Weir. */
-    private static Optional<Hook> renamed(State state, Image installed, String name) {
-        return Optional.ofNullable(installed.hooks().get(name))
-                .filter(hook -> state.links().stream()
-                        .flatMap(links -> links.values().stream())
-                        .anyMatch(link -> link.index() == hook.interfaceIndex()));
+    private static boolean isRenamed(State state, Hook hook) {
+        return state.links().orElseThrow().values().stream().anyMatch(link -> link.index() == hook.interfaceIndex());
     }
 
     /** Keeps the previous process's attachments at startup, until the interfaces of the targets' replies are known. */
@@ -113,12 +127,6 @@ public final class Hooks {
 
     /** Whether an attached interface still exists with the same name and index. */
     static boolean exists(State state, String name, Hook hook) {
-        return state.link(name)
-                .filter(link -> link.index() == hook.interfaceIndex())
-                .isPresent();
-    }
-
-    public static boolean isDetachedByOperator(State state, String name) {
-        return !state.overrides().getOrDefault(name, true);
+        return state.linkIndex(name) == hook.interfaceIndex();
     }
 }

@@ -8,7 +8,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,15 +35,13 @@ public record Ids(
      * @param ids the map index of each target, including removed targets that may still have flows
      * @param endpoints the endpoint of each target, by map index
      * @param ports how many targets use each port
-     * @param uses how many target groups refer to each map index
-     * @param taken the map indices that are in use
+     * @param pool the map indices, and how many target groups refer to each
      */
     public record Targets(
             SharedMap<Endpoint, TargetId> ids,
             SharedMap<Integer, Endpoint> endpoints,
             SharedMap<Integer, PortUse> ports,
-            UseCounts uses,
-            BitSet taken) {}
+            NumberPool pool) {}
 
     /**
      * The allocation of Maglev tables. Each table occupies a slice of one large BPF array.
@@ -51,7 +49,6 @@ public record Ids(
      * @param byKey finds a table by its targets and weights
      * @param bySlots finds a table by its contents
      * @param uses the contents and the reference count of each table
-     * @param orphans the tables that were found in the BPF array after a restart, and that no target group uses yet
      * @param freed the time at which each slice was freed. A packet in flight may still read these slices
      * @param space the parts of the array that are in use
      */
@@ -59,7 +56,6 @@ public record Ids(
             SharedMap<TableKey, Slice> byKey,
             SharedMap<Slots, Slice> bySlots,
             SharedMap<Slice, TableUse> uses,
-            Map<Slots, Slice> orphans,
             Map<Slice, Long> freed,
             SliceSpace space) {}
 
@@ -68,12 +64,10 @@ public record Ids(
      *
      * @param numbers the id of each target group. A {@link GroupKind} identifies a group by its Maglev lookup tables,
      *     so groups with the same tables share an id
-     * @param uses how many listeners and routes refer to each id
+     * @param pool the ids, and how many listeners and routes refer to each
      * @param freed the time at which each id was freed. A packet in flight may still use these ids
-     * @param taken the ids that are in use
      */
-    public record Groups(
-            SharedMap<GroupKind, Integer> numbers, UseCounts uses, Map<Integer, Long> freed, BitSet taken) {}
+    public record Groups(SharedMap<GroupKind, Integer> numbers, NumberPool pool, Map<Integer, Long> freed) {}
 
     /** The first valid id. BPF maps start zeroed, so id 0 means that an entry is missing. */
     static final int FIRST = 1;
@@ -95,9 +89,7 @@ public record Ids(
 
         static int[] weights(List<Member> members) {
             int[] weights = new int[members.size()];
-            for (int i = 0; i < weights.length; i++) {
-                weights[i] = members.get(i).weight();
-            }
+            Arrays.setAll(weights, i -> members.get(i).weight());
             return weights;
         }
     }
@@ -154,15 +146,9 @@ public record Ids(
      *     inherit the connections of a removed proxy
      */
     static Ids recovered(Image image, int highestProxy, long now) {
-        int nextProxy = highestProxy + FIRST;
-        for (Image.Service service : image.services().values()) {
-            nextProxy = Math.max(nextProxy, service.proxy() + 1);
-        }
         // After a crash, the maps may still hold routes of a removed proxy. Do not reuse that proxy's id, because a new
         // proxy with this id would inherit the routes.
-        for (Image.Match route : image.routes().keySet()) {
-            nextProxy = Math.max(nextProxy, route.proxy() + 1);
-        }
+        int nextProxy = image.proxyIds().stream().reduce(highestProxy, Math::max) + 1;
         return new Ids(
                 recoveredTargets(image, now),
                 recoveredTables(image),
@@ -176,36 +162,36 @@ public record Ids(
         var targets = SharedMap.<Endpoint, TargetId>empty().edit();
         var endpoints = SharedMap.<Integer, Endpoint>empty().edit();
         Map<Integer, PortUse> ports = new HashMap<>();
-        BitSet taken = new BitSet();
+        NumberPool pool = new NumberPool();
         new TreeMap<>(image.targets()).forEach((index, endpoint) -> {
             if (targets.get(endpoint) == null) {
                 int port = endpoint.port();
                 int bits = image.ports().getOrDefault(port, 0) & PortBits.TARGET;
                 targets.put(endpoint, new TargetId(index, bits, now));
                 endpoints.put(index, endpoint);
-                taken.set(index);
+                pool.taken.set(index);
                 ports.put(port, ports.getOrDefault(port, PortUse.NONE).plus(bits, 1));
             }
         });
-        return new Targets(targets.done(), endpoints.done(), SharedMap.copyOf(ports), new UseCounts(), taken);
+        return new Targets(targets.done(), endpoints.done(), SharedMap.copyOf(ports), pool);
     }
 
     private static Tables recoveredTables(Image image) {
-        Map<Slots, Slice> orphans = new HashMap<>();
-        image.slots().forEach((slice, slots) -> orphans.putIfAbsent(slots, slice));
-
+        Map<Slots, Slice> bySlots = new HashMap<>();
+        image.slots().forEach((slice, slots) -> bySlots.putIfAbsent(slots, slice));
+        Map<Slice, TableUse> uses = new HashMap<>();
+        bySlots.forEach((slots, slice) -> uses.put(slice, new TableUse(slots, List.of(), 0)));
         SliceSpace space = new SliceSpace();
-        orphans.values().forEach(space::take);
-        return new Tables(SharedMap.empty(), SharedMap.copyOf(orphans), SharedMap.empty(), orphans, Map.of(), space);
+        bySlots.values().forEach(space::take);
+        return new Tables(SharedMap.empty(), SharedMap.copyOf(bySlots), SharedMap.copyOf(uses), Map.of(), space);
     }
 
     private static Groups recoveredGroups(Image image) {
         Map<GroupKind, Integer> groups = new HashMap<>();
-        image.usedGroups().forEach(group -> groups.merge(kind(image, group), group, Math::min));
-        image.groups().keySet().forEach(key -> groups.merge(kind(image, key.group()), key.group(), Math::min));
-        BitSet taken = new BitSet();
-        groups.values().forEach(taken::set);
-        return new Groups(SharedMap.copyOf(groups), new UseCounts(), Map.of(), taken);
+        image.groupIds().forEach(group -> groups.merge(kind(image, group), group, Math::min));
+        NumberPool pool = new NumberPool();
+        groups.values().forEach(pool.taken::set);
+        return new Groups(SharedMap.copyOf(groups), pool, Map.of());
     }
 
     private static GroupKind kind(Image image, int group) {

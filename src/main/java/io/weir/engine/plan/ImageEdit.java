@@ -28,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -38,9 +39,7 @@ import java.util.stream.Stream;
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
-    /** The capacities of the service and route maps (bpf/abi/config_maps.h). */
-    private static final int SERVICES = Listen.MAX_LISTENERS;
-
+    /** The capacity of the route map (bpf/abi/config_maps.h). */
     private static final int ROUTES = 262_144;
 
     /**
@@ -71,7 +70,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         var edit = SharedMap.copyOf(base.groups()).edit();
         goneSlices.forEach(edit::remove);
         Set<GroupKind> kinds = new LinkedHashSet<>();
-        parts.added().forEachGroupUse(kinds::add);
+        parts.added.forEachGroupUse(kinds::add);
         groups.slices(kinds).forEach(edit::put);
         return edit.done();
     }
@@ -80,24 +79,22 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         var edit = SharedMap.copyOf(base.services()).edit();
         // Remove only the listeners that are gone, so that unchanged entries stay shared with the previous image.
         Set<ServiceKey> gone = new HashSet<>();
-        parts.removed().proxies().forEach(part -> gone.addAll(part.listeners()));
-        for (ProxyPart part : parts.added().proxies()) {
-            int group = groups.of(part.defaultGroup().kind());
+        parts.removed.proxies().forEach(part -> gone.addAll(part.listeners()));
+        for (ProxyPart part : parts.added.proxies()) {
+            int group = groups.of(part.kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
+            Function<Protocol, Service> service =
+                    protocol -> new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings));
             for (ServiceKey key : part.listeners()) {
                 gone.remove(key);
-                Service service = byProtocol.computeIfAbsent(
-                        key.protocol(),
-                        protocol ->
-                                new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings)));
-                edit.put(key, service);
+                edit.put(key, byProtocol.computeIfAbsent(key.protocol(), service));
             }
         }
         gone.forEach(edit::remove);
 
         Map<ServiceKey, Service> all = edit.done();
-        requireRoom(all.size(), SERVICES, "listeners");
-        if (parts.added().proxies().stream()
+        requireRoom(all.size(), Listen.MAX_LISTENERS, "listeners");
+        if (parts.added.proxies().stream()
                 .anyMatch(part -> !part.proxy().sourceAddresses(settings).isEmpty())) {
             Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
             requireRoom((int) sources.distinct().count(), SOURCES, "source addresses");
@@ -107,8 +104,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<Match, Route> routes(List<ProxyPart> proxies) {
         var edit = SharedMap.copyOf(base.routes()).edit();
-        parts.removed().routes().forEach(part -> part.keys().forEach(edit::remove));
-        for (RoutePart part : parts.added().routes()) {
+        parts.removed.routes().forEach(part -> part.keys().forEach(edit::remove));
+        for (RoutePart<?> part : parts.added.routes()) {
             GroupPart group = part.group();
             part.keys().forEach(key -> edit.put(key, new Route(groups.of(group.kind()), group.persistent())));
         }

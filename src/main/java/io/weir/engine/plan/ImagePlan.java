@@ -18,21 +18,15 @@ import java.util.stream.Stream;
  *
  * @param basis the state from which the map contents were computed
  * @param parts the results for each proxy, in configuration order
- * @param replies the interfaces on which replies of targets arrive
  * @param retirements the interfaces that stay attached for the connections of removed listeners
  */
 public record ImagePlan(
-        Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
+        Image image, Ids ids, State basis, List<ProxyPart> parts, Hooks hooks, Retirements retirements) {
 
     /** Creates the first plan after a process start. {@code image} is the BPF map contents read from the kernel. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
-        return new ImagePlan(
-                image,
-                Ids.recovered(image, highestProxy, now),
-                State.UNKNOWN,
-                List.of(),
-                ReplyPaths.UNKNOWN,
-                Retirements.recovered(image, now));
+        Ids ids = Ids.recovered(image, highestProxy, now);
+        return new ImagePlan(image, ids, State.UNKNOWN, List.of(), Hooks.NONE, Retirements.recovered(image, now));
     }
 
     public Stream<ProxyStatus> statuses() {

@@ -8,6 +8,7 @@ import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.Parameters;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.plan.Ids.GroupKind;
+import io.weir.model.Endpoint;
 import io.weir.model.HashSeed;
 import io.weir.model.HashSeed.HashKey;
 import io.weir.model.Mode;
@@ -22,7 +23,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -60,12 +60,8 @@ public final class ImagePlanner {
         Image inMaps = isPreviousInstalled ? Image.empty(installed.image().parameters()) : installed.image();
         Ids ids = previous.ids();
         this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
-        this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), now, targets::index);
-        Set<Integer> groupsInMaps = inMaps.usedGroups();
-        inMaps.groups().keySet().forEach(key -> groupsInMaps.add(key.group()));
-        Set<GroupKind> unclaimed =
-                previous.isRecovered() ? ids.groups().numbers().keySet() : Set.of();
-        this.groups = new GroupNumbers(ids.groups(), groupsInMaps, unclaimed, tables, now);
+        this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), previous.isRecovered(), targets, now);
+        this.groups = new GroupNumbers(ids.groups(), inMaps.groupIds(), previous.isRecovered(), tables, now);
         this.proxyParts = new ProxyParts(state, difference, targets, tables);
     }
 
@@ -82,15 +78,17 @@ public final class ImagePlanner {
         Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(difference);
         Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
         claim(unaffected, proxies);
-        proxyParts.removedGroups().forEach(group -> group.status().forEach(target -> targets.release(target.index())));
-        proxyParts.removed().forEachGroupUse(groups::release);
+        proxyParts.removedGroups.forEach(group -> group.status().forEach(target -> targets.release(target.index())));
+        proxyParts.removed.forEachGroupUse(groups::release);
         installed.replicaTargets().forEach(targets::retain);
         switchGroups();
         Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
         groups.settle();
         Set<Integer> goneTargets = targets.settle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
-        ListenerPorts listenerPorts = new ListenerPorts(state, previous.ids(), installed, now);
-        listenerPorts.settle(proxyParts.added().proxies(), proxyParts.claimed(), goneTargets);
+        ListenerPorts listenerPorts = new ListenerPorts(previous.ids());
+        listenerPorts.mark(proxyParts.added.proxies(), proxyParts.claimed);
+        listenerPorts.expire(state, installed.idleTargets(), now);
+        listenerPorts.forget(goneTargets);
         Ids ids = new Ids(
                 targets.done(),
                 tables.settled(),
@@ -98,7 +96,7 @@ public final class ImagePlanner {
                 Collections.unmodifiableMap(proxies),
                 proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1,
                 listenerPorts.done());
-        return plan(ids, goneSlices, listenerPorts.changed());
+        return plan(ids, goneSlices, listenerPorts.changed);
     }
 
     /** Allocates ids and tables for new and changed proxies. Must precede the releases, which could free shared ids. */
@@ -109,33 +107,31 @@ public final class ImagePlanner {
             ProxyPart before = left.remove(proxy.name());
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
-                part = proxyParts.plan(proxy, proxies.getOrDefault(proxy.name(), 0), Optional.ofNullable(before));
+                part = proxyParts.plan(proxy, proxies.getOrDefault(proxy.name(), 0), before);
             }
             parts.add(part);
         }
         left.values().forEach(proxyParts::remove);
-        proxyParts.added().forEachGroupUse(groups::claim);
+        proxyParts.added.forEachGroupUse(groups::claim);
     }
 
     /** Records which new target group replaces which old one, so that the new group can inherit the old id. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
-        for (ProxyPart part : isPreviousInstalled ? proxyParts.added().proxies() : parts) {
-            part.listeners()
-                    .forEach(key -> listeners.put(key, part.defaultGroup().kind()));
+        for (ProxyPart part : isPreviousInstalled ? proxyParts.added.proxies() : parts) {
+            part.listeners().forEach(key -> listeners.put(key, part.kind()));
         }
-        Stream<RoutePart> candidates = isPreviousInstalled
-                ? proxyParts.added().routes().stream()
+        Stream<RoutePart<?>> candidates = isPreviousInstalled
+                ? proxyParts.added.routes().stream()
                 : parts.stream().flatMap(ProxyPart::allRoutes);
-        candidates.forEach(route ->
-                route.keys().forEach(key -> routes.put(key, route.group().kind())));
-        for (ProxyPart part : proxyParts.removed().proxies()) {
-            int number = groups.of(part.defaultGroup().kind());
+        candidates.forEach(route -> route.keys().forEach(key -> routes.put(key, route.kind())));
+        for (ProxyPart part : proxyParts.removed.proxies()) {
+            int number = groups.of(part.kind());
             part.listeners().forEach(key -> groups.switches(number, listeners.get(key)));
         }
-        for (RoutePart route : proxyParts.removed().routes()) {
-            route.keys().forEach(key -> groups.switches(groups.of(route.group().kind()), routes.get(key)));
+        for (RoutePart<?> route : proxyParts.removed.routes()) {
+            route.keys().forEach(key -> groups.switches(groups.of(route.kind()), routes.get(key)));
         }
         if (!isPreviousInstalled) { // look for old groups in both the previous plan and the kernel's maps
             for (Image image : List.of(previous.image(), installed.image())) {
@@ -146,13 +142,14 @@ public final class ImagePlanner {
     }
 
     private ImagePlan plan(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
-        ReplyPaths replies = ReplyPaths.of(state, previous, ids, targets.changed());
-        Map<String, Image.Hook> hooks = Hooks.wanted(state, replies, installed.image());
+        Hooks interfaces =
+                state.observed().paths().map(paths -> hooks(paths, ids)).orElse(Hooks.NONE);
+        Map<String, Image.Hook> hooks = interfaces.wanted(state, installed.image());
         Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);
         hooks.putAll(retirements.hooks(state, installed.image()));
         Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()), retirements);
         Image base = previous.isRecovered() ? Image.empty(parameters) : previous.image();
-        Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed());
+        Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed);
         if (previous.isRecovered() || !difference.links().isEmpty()) {
             ids.targets().endpoints().forEach((index, endpoint) -> {
                 if (previous.isRecovered() || difference.isScoped(endpoint)) {
@@ -160,23 +157,27 @@ public final class ImagePlanner {
                 }
             });
         }
-        BitSet allPorts = (BitSet) changedPorts.clone();
-        targets.changedPorts().forEach(allPorts::set);
+        changedPorts.or(targets.changedPorts);
         if (previous.isRecovered()) {
-            ids.targets().ports().keySet().forEach(allPorts::set);
-            ids.listenerPorts().keySet().forEach(range -> allPorts.set(range.first(), range.last() + 1));
+            ids.targets().ports().keySet().forEach(changedPorts::set);
+            ids.listenerPorts().keySet().forEach(range -> changedPorts.set(range.first(), range.last() + 1));
         }
         ImageEdit edit = new ImageEdit(base, ids, groups, proxyParts);
         Image image = new Image(
                 edit.endpoints(state, changedTargets),
-                edit.slots(tables.touched()),
+                edit.slots(tables.touched),
                 edit.slices(goneSlices),
                 edit.services(state.settings()),
                 edit.routes(parts),
-                edit.ports(allPorts),
+                edit.ports(changedPorts),
                 Collections.unmodifiableMap(hooks),
                 parameters);
-        return new ImagePlan(image, ids, state, List.copyOf(parts), replies, retirements);
+        return new ImagePlan(image, ids, state, List.copyOf(parts), interfaces, retirements);
+    }
+
+    private Hooks hooks(Map<Endpoint, String> paths, Ids ids) {
+        boolean hasSamePaths = previous.basis().observed().paths().orElse(null) == paths;
+        return hasSamePaths && targets.changed.isEmpty() ? previous.hooks() : Hooks.of(paths, ids.targets());
     }
 
     private Parameters parameters(long ranges, Retirements retirements) {

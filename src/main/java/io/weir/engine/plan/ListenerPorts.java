@@ -25,30 +25,19 @@ final class ListenerPorts {
 
     private final SharedMap<PortRange, ListenerPort> before;
     private final SharedMap.Edit<PortRange, ListenerPort> ports;
-    private final BitSet changed = new BitSet();
-    private final Set<PortRange> inUse = new HashSet<>();
-    private final Ids.Targets previousTargets;
-    private final Installed installed;
-    private final long reuseDelayMs;
-    private final long now;
+    private final NumberPool previousTargets;
 
-    ListenerPorts(State state, Ids previous, Installed installed, long now) {
+    /** The ports whose flags have changed. */
+    final BitSet changed = new BitSet();
+
+    ListenerPorts(Ids previous) {
         this.before = previous.listenerPorts();
         this.ports = before.edit();
-        this.previousTargets = previous.targets();
-        this.installed = installed;
-        this.reuseDelayMs = ReuseDelay.targetMs(state.settings());
-        this.now = now;
-        state.proxies().forEach(proxy -> inUse.addAll(proxy.listen().ports()));
+        this.previousTargets = previous.targets().pool();
     }
 
-    /**
-     * Marks the ports of new listeners, and unmarks the ports of former listeners that have no flows left.
-     *
-     * @param claimed maps each port range of the {@code added} proxies to the indices of the targets that serve it
-     * @param gone the target indices that were just freed, and that must no longer be associated with any port
-     */
-    void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
+    /** Marks the ports of new listeners. {@code claimed} has the indices of the targets that serve each port range. */
+    void mark(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed) {
         Map<PortRange, Integer> marks = new HashMap<>();
         for (ProxyPart part : added) {
             int bits = bits(part.proxy());
@@ -59,20 +48,24 @@ final class ListenerPorts {
             ListenerPort known = ports.get(range);
             put(range, known == null ? new ListenerPort(bits, targets, Ids.IN_USE) : with(known, bits, targets));
         });
+    }
+
+    /** Unmarks the ports of former listeners that have no flows left. */
+    void expire(State state, Set<Integer> idleTargets, long now) {
+        long delayMs = ReuseDelay.targetMs(state.settings());
+        Set<PortRange> inUse = new HashSet<>();
+        state.proxies().forEach(proxy -> inUse.addAll(proxy.listen().ports()));
         before.forEach((port, known) -> {
-            boolean idles = known.idleSince() != Ids.IN_USE;
-            if (!inUse.contains(port) && !idles) {
+            if (inUse.contains(port)) {
+                return;
+            }
+            if (known.idleSince() == Ids.IN_USE) {
                 put(port, new ListenerPort(known.bits(), withUnconfigured(known.targets()), now));
-            } else if (!inUse.contains(port)
-                    && ReuseDelay.isOver(known.idleSince(), reuseDelayMs, now)
-                    && installed.idleTargets().containsAll(known.targets())) {
+            } else if (ReuseDelay.isOver(known.idleSince(), delayMs, now) && idleTargets.containsAll(known.targets())) {
                 ports.remove(port);
                 changed.set(port.first(), port.last() + 1);
             }
         });
-        if (!gone.isEmpty()) {
-            forget(gone);
-        }
     }
 
     /**
@@ -81,13 +74,17 @@ final class ListenerPorts {
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
-        previousTargets.taken().stream()
-                .filter(index -> previousTargets.uses().of(index) == 0)
+        previousTargets.taken.stream()
+                .filter(index -> previousTargets.uses(index) == 0)
                 .forEach(all::add);
         return all;
     }
 
-    private void forget(Set<Integer> gone) {
+    /** Removes the target indices that were just freed from all ports. */
+    void forget(Set<Integer> gone) {
+        if (gone.isEmpty()) {
+            return;
+        }
         before.keySet().forEach(port -> {
             ListenerPort known = ports.get(port);
             if (known != null && known.targets().stream().anyMatch(gone::contains)) {
@@ -157,10 +154,6 @@ final class ListenerPorts {
             }
         });
         return ranges[0];
-    }
-
-    BitSet changed() {
-        return changed;
     }
 
     SharedMap<PortRange, ListenerPort> done() {

@@ -3,14 +3,14 @@ package io.weir.engine.plan;
 import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
-import io.weir.model.ControlPlane;
+import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
-import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -36,12 +35,14 @@ public record ObservedChanges(
         Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, boolean balancing, boolean sources) {
 
     public static ObservedChanges between(State before, State after) {
+        Settings earlier = before.desired().map(Desired::settings).orElse(Settings.DEFAULT);
+        Settings later = after.desired().map(Desired::settings).orElse(Settings.DEFAULT);
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before.observed(), after.observed()),
                 reweighted(before, after),
-                !balancing(before).equals(balancing(after)),
-                !sources(before).equals(sources(after)));
+                !earlier.control().loadBalancing().equals(later.control().loadBalancing()),
+                !earlier.sourceAddresses().equals(later.sourceAddresses()));
     }
 
     private static Set<ProxyTarget> reweighted(State before, State after) {
@@ -53,16 +54,6 @@ public record ObservedChanges(
                     .forEach(endpoint -> targets.add(new ProxyTarget(proxy, endpoint)));
         }
         return targets;
-    }
-
-    private static Optional<ControlPlane.LoadBalancing> balancing(State state) {
-        return state.desired().map(desired -> desired.settings().control().loadBalancing());
-    }
-
-    private static List<IpAddress> sources(State state) {
-        return state.desired()
-                .map(desired -> desired.settings().sourceAddresses())
-                .orElse(List.of());
     }
 
     private static <K, V> Set<K> changed(Map<K, V> before, Map<K, V> after) {
@@ -133,12 +124,12 @@ public record ObservedChanges(
     }
 
     /** Whether the targets or weights of any of the routes may have changed. Ignores the routes' client prefixes. */
-    boolean touches(String proxy, List<SourceRoute> routes) {
+    boolean touchesSourceRoutes(Proxy proxy) {
         if (isNone()) {
             return false;
         }
-        for (SourceRoute route : routes) {
-            if (touches(proxy, route.group())) {
+        for (SourceRoute route : proxy.sourceRoutes()) {
+            if (touches(proxy.name(), route.group())) {
                 return true;
             }
         }

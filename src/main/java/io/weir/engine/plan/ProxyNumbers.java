@@ -1,6 +1,5 @@
 package io.weir.engine.plan;
 
-import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Image.ServiceKey;
@@ -54,22 +53,15 @@ final class ProxyNumbers {
         }
         int next = previous.ids().nextProxy();
         fresh.removeIf(proxy -> numbers.containsKey(proxy.name()));
-        boolean anyKnown =
-                fresh.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey);
-        Set<Integer> inUse = anyKnown ? inUse(previous.image(), installed.image()) : Set.of();
+        Set<Integer> inUse = new HashSet<>();
+        if (fresh.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey)) {
+            inUse.addAll(previous.image().proxyIds());
+            inUse.addAll(installed.image().proxyIds());
+        }
         for (Proxy proxy : fresh) {
             Integer before = previous.ids().proxies().get(proxy.name());
             boolean free = before != null && (serviceKeys(proxy, state).isEmpty() || !inUse.contains(before));
             numbers.put(proxy.name(), before != null && free && claimed.add(before) ? before : next++);
-        }
-        return numbers;
-    }
-
-    private static Set<Integer> inUse(Image... images) {
-        Set<Integer> numbers = new HashSet<>();
-        for (Image image : images) {
-            image.services().forEach((_, service) -> numbers.add(service.proxy()));
-            image.routes().forEach((route, _) -> numbers.add(route.proxy()));
         }
         return numbers;
     }
@@ -88,8 +80,9 @@ final class ProxyNumbers {
                     continue;
                 }
                 for (String name : state.observed().interfaces(proxy)) {
-                    Optional<Integer> link = state.link(name).map(Event.Link::index);
-                    link.ifPresent(index -> keys.addAll(ServiceKey.of(Optional.empty(), index, ports, protocol)));
+                    if (state.hasLink(name)) {
+                        keys.addAll(ServiceKey.of(Optional.empty(), state.linkIndex(name), ports, protocol));
+                    }
                 }
             }
         }

@@ -1,6 +1,8 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.Snapshot.ProxyStatus;
+import io.weir.engine.Snapshot.RouteStatus;
+import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.model.Proxy;
 import java.util.List;
@@ -23,13 +25,17 @@ record ProxyPart(
         int number,
         List<ServiceKey> listeners,
         GroupPart defaultGroup,
-        List<RoutePart.OfSource> routes,
-        List<RoutePart.OfName> sniRoutes,
+        List<RoutePart<RouteStatus>> routes,
+        List<RoutePart<SniRouteStatus>> sniRoutes,
         boolean hasHosts,
         Map<Integer, Integer> limits,
         ProxyStatus status) {
 
-    Stream<RoutePart> allRoutes() {
+    Ids.GroupKind kind() {
+        return defaultGroup.kind();
+    }
+
+    Stream<RoutePart<?>> allRoutes() {
         return Stream.concat(routes.stream(), sniRoutes.stream());
     }
 }

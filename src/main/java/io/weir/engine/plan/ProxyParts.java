@@ -1,7 +1,6 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.BackupMarks;
-import io.weir.engine.GroupName;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.Snapshot.RouteStatus;
@@ -9,6 +8,7 @@ import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
+import io.weir.engine.image.Image.Match;
 import io.weir.engine.image.Image.RouteKey;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
@@ -32,7 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the map entries of each proxy, and records which proxies, groups and routes were added or removed. For a
@@ -46,18 +50,19 @@ final class ProxyParts {
     private final ObservedChanges difference;
     private final TargetNumbers targets;
     private final TableNumbers tables;
-    private final Changes added = new Changes(new ArrayList<>(), new ArrayList<>());
-    private final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
-    private final List<GroupPart> removedGroups = new ArrayList<>();
-    private final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
+    final Changes added = new Changes(new ArrayList<>(), new ArrayList<>());
+    final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
+    final List<GroupPart> removedGroups = new ArrayList<>();
 
-    record Changes(List<ProxyPart> proxies, List<RoutePart> routes) {
+    /** Maps each port range of a listener to the indices of the targets in its new or changed groups. */
+    final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
+
+    record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
         /** Visits each proxy's default group once, and each route's group once for each of the route's map keys. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
-            proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
-            routes.forEach(route ->
-                    route.keys().forEach(_ -> visitor.accept(route.group().kind())));
+            proxies.forEach(part -> visitor.accept(part.kind()));
+            routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
         }
     }
 
@@ -68,48 +73,33 @@ final class ProxyParts {
         this.tables = tables;
     }
 
-    Changes added() {
-        return added;
-    }
-
-    Changes removed() {
-        return removed;
-    }
-
-    List<GroupPart> removedGroups() {
-        return removedGroups;
-    }
-
-    /** Maps each port range of a listener to the indices of the targets in its new or changed groups. */
-    Map<PortRange, Set<Integer>> claimed() {
-        return claimed;
-    }
-
     void remove(ProxyPart part) {
         removed.proxies().add(part);
         removedGroups.add(part.defaultGroup());
         part.allRoutes().forEach(this::remove);
     }
 
-    private void remove(RoutePart route) {
+    private void remove(RoutePart<?> route) {
         removedGroups.add(route.group());
         removed.routes().add(route);
     }
 
     /** Computes the map entries of a proxy that is new, or whose configuration, addresses or weights have changed. */
-    ProxyPart plan(Proxy proxy, int number, Optional<ProxyPart> before) {
-        if (before.isPresent() && !before.get().proxy().listen().equals(proxy.listen())) {
-            remove(before.get());
-            return new ProxyPlanner(proxy, number, Optional.empty()).part();
+    ProxyPart plan(Proxy proxy, int number, @Nullable ProxyPart before) {
+        if (before != null && before.proxy().listen().equals(proxy.listen())) {
+            removed.proxies().add(before);
+            return new ProxyPlanner(proxy, number, before).part();
         }
-        before.ifPresent(removed.proxies()::add);
-        return new ProxyPlanner(proxy, number, before).part();
+        if (before != null) {
+            remove(before);
+        }
+        return new ProxyPlanner(proxy, number, null).part();
     }
 
     private final class ProxyPlanner {
         private final Proxy proxy;
         private final int number;
-        private final Optional<ProxyPart> before;
+        private final @Nullable ProxyPart before;
         private final List<ServiceKey> listeners;
         private final int portBits;
         private final WeightInputs inputs;
@@ -124,35 +114,34 @@ final class ProxyParts {
 
         private final Set<RouteKey> keys = new HashSet<>();
 
-        ProxyPlanner(Proxy proxy, int number, Optional<ProxyPart> before) {
+        ProxyPlanner(Proxy proxy, int number, @Nullable ProxyPart before) {
             this.proxy = proxy;
             this.number = number;
             this.before = before;
             this.inputs = WeightInputs.of(proxy, state.settings());
-            this.hasNewWeightInputs = before.isPresent()
-                    && !inputs.equals(WeightInputs.of(before.get().proxy(), state.settings()));
+            this.hasNewWeightInputs =
+                    before != null && !inputs.equals(WeightInputs.of(before.proxy(), state.settings()));
             this.listeners = ProxyNumbers.serviceKeys(proxy, state);
             this.portBits = PortBits.target(proxy.listen().protocols());
         }
 
         ProxyPart part() {
-            GroupName name = new GroupName(proxy.name(), Optional.empty());
-            Optional<GroupPart> last = before.map(ProxyPart::defaultGroup);
-            GroupPart defaultGroup = group(proxy.defaultGroup(), name, proxy.sessionPersistence(), last, true, true);
-            boolean hasHosts = hasSameRoutes()
-                    ? before.orElseThrow().hasHosts()
+            GroupPart last = before == null ? null : before.defaultGroup();
+            GroupPart defaultGroup = group(proxy.defaultGroup(), proxy.sessionPersistence(), true, last, () -> "");
+            boolean hasHosts = before != null && hasSameRoutes(before)
+                    ? before.hasHosts()
                     : proxy.sourceRoutes().stream().anyMatch(route -> route.source() instanceof Source.Host);
-            List<RoutePart.OfSource> routes = routes(hasHosts);
-            List<RoutePart.OfName> sniRoutes = sniRoutes();
+            List<RoutePart<RouteStatus>> routes = sourceRoutes(hasHosts);
+            List<RoutePart<SniRouteStatus>> sniRoutes = routes(Proxy::sniRoutes, ProxyPart::sniRoutes, this::sniRoute);
             Map<Integer, Integer> limits = new HashMap<>();
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
             // Use views, as there can be thousands of routes. Reusing an unchanged list speeds up snapshot comparisons.
-            List<RouteStatus> routeStatus = before.isPresent() && before.get().routes() == routes
-                    ? before.get().status().routes()
-                    : MappedList.of(routes, RoutePart.OfSource::status);
-            List<SniRouteStatus> sniStatus = MappedList.of(sniRoutes, RoutePart.OfName::status);
+            List<RouteStatus> routeStatus = before != null && before.routes() == routes
+                    ? before.status().routes()
+                    : MappedList.of(routes, RoutePart::status);
+            List<SniRouteStatus> sniStatus = MappedList.of(sniRoutes, RoutePart::status);
             ProxyStatus status = new ProxyStatus(proxy, number, defaultGroup.status(), routeStatus, sniStatus);
             ProxyPart part =
                     new ProxyPart(proxy, number, listeners, defaultGroup, routes, sniRoutes, hasHosts, limits, status);
@@ -160,92 +149,79 @@ final class ProxyParts {
             return part;
         }
 
-        private boolean hasSameRoutes() {
-            return before.isPresent() && before.get().proxy().sourceRoutes() == proxy.sourceRoutes();
+        private boolean hasSameRoutes(ProxyPart other) {
+            return other.proxy().sourceRoutes() == proxy.sourceRoutes();
         }
 
         /** Returns the previous list itself if no route has changed, so that later comparisons can skip it. */
-        private List<RoutePart.OfSource> routes(boolean hasHosts) {
-            List<RoutePart.OfSource> previous = before.map(ProxyPart::routes).orElse(List.of());
-            boolean sameKeys = !hasHosts
-                    && before.filter(last -> last.number() == number
-                                    && last.listeners().isEmpty() == listeners.isEmpty()
-                                    && !last.hasHosts())
-                            .isPresent();
+        private List<RoutePart<RouteStatus>> sourceRoutes(boolean hasHosts) {
+            boolean sameKeys = before != null
+                    && !hasHosts
+                    && !before.hasHosts()
+                    && before.number() == number
+                    && before.listeners().isEmpty() == listeners.isEmpty();
             boolean mayReuse = sameKeys && !hasNewWeightInputs;
-            if (mayReuse && hasSameRoutes() && !difference.touches(proxy.name(), proxy.sourceRoutes())) {
-                return previous;
+            if (before != null && mayReuse && hasSameRoutes(before) && !difference.touchesSourceRoutes(proxy)) {
+                return before.routes();
             }
-            int[] positions = Alignment.of(
-                    before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
-            List<RoutePart.OfSource> parts = new ArrayList<>(positions.length);
+            return routes(Proxy::sourceRoutes, ProxyPart::routes, (route, last) -> sourceRoute(route, last, sameKeys));
+        }
+
+        /** Computes each route from its previous result, if any, and records the added and removed routes. */
+        private <R, S> List<RoutePart<S>> routes(
+                Function<Proxy, List<R>> configured,
+                Function<ProxyPart, List<RoutePart<S>>> computed,
+                BiFunction<R, @Nullable RoutePart<S>, RoutePart<S>> compute) {
+            List<R> routes = configured.apply(proxy);
+            List<RoutePart<S>> previous = before == null ? List.of() : computed.apply(before);
+            int[] positions = Alignment.of(before == null ? List.of() : configured.apply(before.proxy()), routes);
+            List<RoutePart<S>> parts = new ArrayList<>(positions.length);
             for (int i = 0; i < positions.length; i++) {
-                if (positions[i] < 0) {
-                    parts.add(route(proxy.sourceRoutes().get(i), Optional.empty(), sameKeys));
-                } else {
-                    RoutePart.OfSource last = previous.get(positions[i]);
-                    Group group = last.route().group();
-                    boolean isUnchanged = mayReuse && !difference.touches(proxy.name(), group);
-                    parts.add(isUnchanged ? last : route(last.route(), Optional.of(last), sameKeys));
+                RoutePart<S> last = positions[i] < 0 ? null : previous.get(positions[i]);
+                RoutePart<S> part = compute.apply(routes.get(i), last);
+                parts.add(part);
+                if (part != last) {
+                    Optional.ofNullable(last).ifPresent(removed.routes()::add);
+                    added.routes().add(part);
                 }
             }
             Alignment.missing(previous, positions).forEach(ProxyParts.this::remove);
             return List.copyOf(parts);
         }
 
-        private List<RoutePart.OfName> sniRoutes() {
-            List<RoutePart.OfName> previous = before.map(ProxyPart::sniRoutes).orElse(List.of());
-            int[] positions =
-                    Alignment.of(before.map(last -> last.proxy().sniRoutes()).orElse(List.of()), proxy.sniRoutes());
-            List<RoutePart.OfName> parts = new ArrayList<>(positions.length);
-            for (int i = 0; i < positions.length; i++) {
-                RoutePart.OfName last = positions[i] < 0 ? null : previous.get(positions[i]);
-                parts.add(sniRoute(proxy.sniRoutes().get(i), Optional.ofNullable(last)));
+        private RoutePart<SniRouteStatus> sniRoute(SniRoute route, @Nullable RoutePart<SniRouteStatus> last) {
+            List<Match> own = listeners.isEmpty() ? List.of() : List.of(new SniKey(number, route.hostname()));
+            if (last != null && last.keys().equals(own) && hasSameWeights(route.group())) {
+                return last;
             }
-            Alignment.missing(previous, positions).forEach(ProxyParts.this::remove);
-            return List.copyOf(parts);
-        }
-
-        private RoutePart.OfName sniRoute(SniRoute route, Optional<RoutePart.OfName> last) {
-            boolean served = !listeners.isEmpty();
-            List<SniKey> own = served ? List.of(new SniKey(number, route.hostname())) : List.of();
-            boolean same = last.isPresent() && last.get().keys().equals(own);
-            GroupName name = GroupName.of(proxy.name(), route);
-            GroupPart group =
-                    group(route.group(), name, route.sessionPersistence(), last.map(RoutePart::group), same, served);
-            if (last.isPresent() && last.get().group() == group) {
-                return last.get();
-            }
-            last.ifPresent(removed.routes()::add);
-            RoutePart.OfName part = new RoutePart.OfName(group, own, new SniRouteStatus(route, group.status()));
-            added.routes().add(part);
-            return part;
+            GroupPart old = last == null ? null : last.group();
+            GroupPart group = group(route.group(), route.sessionPersistence(), !own.isEmpty(), old, route::hostname);
+            return new RoutePart<>(group, own, new SniRouteStatus(route, group.status()));
         }
 
         /** @param sameKeys whether the client prefixes are unchanged, so that the keys in {@code last} can be reused */
-        private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
-            List<Cidr> prefixes = state.observed().prefixes(route.source());
-            List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
-            boolean served = !own.isEmpty();
-            boolean same = last.isPresent() && last.get().keys().isEmpty() != served;
-            Optional<GroupPart> before = last.map(RoutePart.OfSource::group);
-            GroupName name = new GroupName(proxy.name(), Optional.of(route.source()));
-            GroupPart group = group(route.group(), name, route.sessionPersistence(), before, same, served);
-            if (sameKeys && last.isPresent() && last.get().group() == group) {
-                return last.get();
+        private RoutePart<RouteStatus> sourceRoute(
+                SourceRoute route, @Nullable RoutePart<RouteStatus> last, boolean sameKeys) {
+            if (last != null && sameKeys && hasSameWeights(route.group())) {
+                return last;
             }
-            last.ifPresent(removed.routes()::add);
-            RoutePart.OfSource part =
-                    new RoutePart.OfSource(route, group, own, new RouteStatus(route, prefixes, group.status()));
-            added.routes().add(part);
-            return part;
+            Source source = route.source();
+            List<Cidr> prefixes = state.observed().prefixes(source);
+            List<Match> own = last != null && sameKeys ? last.keys() : keys(prefixes);
+            GroupPart old = last == null ? null : last.group();
+            GroupPart group = group(route.group(), route.sessionPersistence(), !own.isEmpty(), old, source::text);
+            return new RoutePart<>(group, own, new RouteStatus(route, prefixes, group.status()));
         }
 
-        private List<RouteKey> keys(List<Cidr> prefixes) {
+        private boolean hasSameWeights(Group group) {
+            return !hasNewWeightInputs && !difference.touches(proxy.name(), group);
+        }
+
+        private List<Match> keys(List<Cidr> prefixes) {
             if (listeners.isEmpty()) {
                 return List.of();
             }
-            List<RouteKey> own = new ArrayList<>(prefixes.size());
+            List<Match> own = new ArrayList<>(prefixes.size());
             for (Cidr prefix : prefixes) {
                 RouteKey key = new RouteKey(number, prefix);
                 if (keys.add(key)) {
@@ -258,36 +234,27 @@ final class ProxyParts {
         /**
          * Computes the target indices and Maglev tables of a target group. Returns {@code last} if nothing has changed.
          *
-         * @param last the previous result for this group, if any
-         * @param same whether {@code last} was computed with the same value of {@code served}
-         * @param served whether a listener or route uses the group. An unused group gets no Maglev tables
+         * @param route supplies the name of the group's route for error messages; empty for the default group
          */
         private GroupPart group(
-                Group group,
-                GroupName name,
-                boolean isPersistent,
-                Optional<GroupPart> last,
-                boolean same,
-                boolean served) {
+                Group group, boolean isPersistent, boolean served, @Nullable GroupPart last, Supplier<String> route) {
             boolean persistent = inputs.isByClient(isPersistent);
-            if (same
-                    && !hasNewWeightInputs
-                    && last.isPresent()
-                    && last.get().group() == group
-                    && last.get().persistent() == persistent
-                    && !difference.touches(proxy.name(), group)) {
-                return last.get();
+            if (last != null) {
+                boolean isSame = last.group() == group && last.persistent() == persistent && last.served() == served;
+                if (isSame && hasSameWeights(group)) {
+                    return last;
+                }
+                removedGroups.add(last);
             }
-            last.ifPresent(removedGroups::add);
             Map<Group, GroupPlan> cache = persistent ? persistentPlans : plans;
-            GroupPlan plan = cache.computeIfAbsent(
-                    group, _ -> GroupPlan.of(group, proxy, inputs, inputs.order(persistent), state));
+            GroupPlan plan = cache.computeIfAbsent(group, _ -> GroupPlan.of(group, proxy, inputs, persistent, state));
             try {
                 List<TargetStatus> status = claim(plan);
                 GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
-                return new GroupPart(group, persistent, kind, status);
+                return new GroupPart(group, persistent, served, kind, status);
             } catch (RefusedException noRoom) {
-                throw new RefusedException(noRoom.reason(), describe(name) + ": " + noRoom.getMessage());
+                String place = "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
+                throw new RefusedException(noRoom.reason(), place + ": " + noRoom.getMessage());
             }
         }
 
@@ -315,17 +282,7 @@ final class ProxyParts {
             for (PortRange ports : proxy.listen().ports()) {
                 claimed.computeIfAbsent(ports, _ -> new HashSet<>()).addAll(indices);
             }
-            return plan.backups().isEmpty()
-                    ? List.copyOf(status)
-                    : BackupMarks.attach(List.copyOf(status), plan.backups());
+            return BackupMarks.attach(status, plan.backups());
         }
-    }
-
-    private static String describe(GroupName name) {
-        return "proxy '" + name.proxy() + "'"
-                + name.serverName()
-                        .or(() -> name.route().map(Source::text))
-                        .map(route -> ", route for " + route)
-                        .orElse("");
     }
 }

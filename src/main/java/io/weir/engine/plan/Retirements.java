@@ -71,7 +71,7 @@ public record Retirements(
                     former.add(proxy);
                 }
             }
-            if (!isUnwanted || Hooks.isDetachedByOperator(state, name)) {
+            if (!isUnwanted || state.isDetachedByOperator(name)) {
                 return;
             }
             long retired = since.getOrDefault(index, now);
@@ -95,21 +95,16 @@ public record Retirements(
 
     /** Returns the ids of the proxies that listen on each interface, by interface index. */
     static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
-        Map<String, Set<Integer>> byName = new HashMap<>();
+        Map<Integer, Set<Integer>> listening = new HashMap<>();
         for (Proxy proxy : state.proxies()) {
+            Integer id = proxies.getOrDefault(proxy.name(), 0);
             for (String name : state.observed().interfaces(proxy)) {
-                byName.computeIfAbsent(name, _ -> new HashSet<>()).add(proxies.getOrDefault(proxy.name(), 0));
+                int index = state.linkIndex(name);
+                listening.computeIfAbsent(index, _ -> new HashSet<>()).add(id);
             }
         }
-        Map<Integer, Set<Integer>> listening = new HashMap<>();
-        byName.forEach((name, ids) ->
-                state.link(name).ifPresent(link -> listening.merge(link.index(), ids, Retirements::union)));
+        listening.remove(0); // the interfaces that do not exist
         return listening;
-    }
-
-    private static Set<Integer> union(Set<Integer> into, Set<Integer> more) {
-        into.addAll(more);
-        return into;
     }
 
     /** Returns the ids of the proxies that have a flow of at least this age. */

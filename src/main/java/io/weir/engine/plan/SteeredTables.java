@@ -33,8 +33,7 @@ public final class SteeredTables {
      * weights differ between the lookup tables for IPv4 and IPv6 clients. The group must not use session persistence.
      */
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
-        WeightInputs inputs = WeightInputs.of(proxy, state.settings());
-        GroupPlan plan = GroupPlan.of(group, proxy, inputs, inputs.order(false), state);
+        GroupPlan plan = GroupPlan.of(group, proxy, WeightInputs.of(proxy, state.settings()), false, state);
         return Stream.of(plan.v4(), plan.v6())
                 .filter(demand -> !demand.isEmpty())
                 .map(SteeredTables::weights)

@@ -15,15 +15,12 @@ import io.weir.policy.Maglev;
 import io.weir.policy.RoundRobinTable;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.ToIntFunction;
 
 /** Finds or builds a Maglev table for each set of targets and weights. Each map update uses a new instance. */
 final class TableNumbers {
@@ -32,28 +29,29 @@ final class TableNumbers {
     private final SharedMap.Edit<Slots, Slice> bySlots;
     private final SharedMap.Edit<Slice, TableUse> uses;
 
-    private final Map<Slots, Slice> orphans;
-    private final Set<Integer> orphanSizes = new HashSet<>();
+    private final Set<Integer> recoveredSizes = new HashSet<>();
     private final Map<Slice, Long> freed;
-    private final Set<Slice> touched = new HashSet<>();
     private final SliceSpace space;
     private final SliceSpace search;
-    private final ToIntFunction<Endpoint> indices;
+    private final TargetNumbers indices;
     private final long now;
+
+    /** The tables that may have become used or unused. */
+    final Set<Slice> touched = new HashSet<>();
 
     /**
      * @param inMaps the Maglev tables now in the BPF maps, including any that {@code before} does not list
-     * @param indices returns the map index of each target
+     * @param isRecovered whether {@code before} was read from the maps after a restart. Unclaimed tables are then freed
      */
-    TableNumbers(Ids.Tables before, Collection<Slice> inMaps, long now, ToIntFunction<Endpoint> indices) {
+    TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;
         this.now = now;
         tables = before.byKey().edit();
         bySlots = before.bySlots().edit();
         uses = before.uses().edit();
 
-        orphans = new HashMap<>(before.orphans());
-        orphans.values().forEach(slice -> orphanSizes.add(slice.size()));
+        touched.addAll(isRecovered ? before.uses().keySet() : Set.of());
+        touched.forEach(slice -> recoveredSizes.add(slice.size()));
         space = before.space().copy();
         Set<Slice> installed = new HashSet<>(inMaps);
         freed = ReuseDelay.expire(before.freed(), installed, now, space::release);
@@ -74,45 +72,35 @@ final class TableNumbers {
         Slice slice = findOrAllocate(demand);
         TableKey key = new TableKey(demand.members(), slice.size(), demand.order());
         tables.put(key, slice);
-        TableUse use = uses.get(slice);
-        if (use != null) {
-            uses.put(slice, use.with(key));
-        }
+        uses.put(slice, Objects.requireNonNull(uses.get(slice)).with(key));
         return slice;
     }
 
     /** Allocates a Maglev table, or reuses an identical table, which may date from before a restart. */
     private Slice findOrAllocate(TableDemand demand) {
         for (int size : demand.sizes()) {
-            Optional<Slice> kept = orphanSizes.contains(size) ? identical(filled(demand, size)) : Optional.empty();
-            if (kept.isPresent()) {
-                return kept.get();
+            if (recoveredSizes.contains(size) && bySlots.get(filled(demand, size)) instanceof Slice recovered) {
+                return recovered;
             }
         }
         for (int size : demand.sizes()) {
             OptionalInt offset = search.allows(size) ? search.find(size) : OptionalInt.empty();
             if (offset.isPresent()) {
                 Slots slots = filled(demand, size);
-                return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
+                Slice identical = bySlots.get(slots);
+                return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
         // There is no space for a new table. As a last resort, share an identical table of any allowed size.
-        return demand.sizes().stream()
-                .flatMap(size -> identical(filled(demand, size)).stream())
-                .findFirst()
-                .orElseThrow(
-                        () -> new RefusedException(
-                                Reason.NO_ROOM,
-                                "no room for the table of another group: all " + SliceSpace.CAPACITY
-                                        + " slots are taken; write fewer groups, or give more of them the same targets and weights"));
-    }
-
-    private Optional<Slice> identical(Slots slots) {
-        Slice orphan = orphans.remove(slots);
-        if (orphan != null) {
-            uses.put(orphan, new TableUse(slots, List.of(), 0));
+        for (int size : demand.sizes()) {
+            if (bySlots.get(filled(demand, size)) instanceof Slice identical) {
+                return identical;
+            }
         }
-        return Optional.ofNullable(bySlots.get(slots));
+        throw new RefusedException(
+                Reason.NO_ROOM,
+                "no room for the table of another group: all " + SliceSpace.CAPACITY
+                        + " slots are taken; write fewer groups, or give more of them the same targets and weights");
     }
 
     private Slice allocate(Slice slice, Slots slots) {
@@ -131,7 +119,7 @@ final class TableNumbers {
         List<Integer> staying = new ArrayList<>();
         for (int i = 0; i < targets.length; i++) {
             endpoints.add(members.get(i).endpoint());
-            targets[i] = indices.applyAsInt(endpoints.get(i));
+            targets[i] = indices.id(endpoints.get(i)).index();
             if (weights[i] == 0) {
                 staying.add(targets[i]);
             }
@@ -154,15 +142,11 @@ final class TableNumbers {
 
     /** Adds {@code change} to the reference counts of a group's tables. */
     void use(GroupKind kind, int change) {
-        use(kind.v4(), change);
-        use(kind.v6(), change);
-    }
-
-    private void use(Slice slice, int more) {
-        TableUse use = uses.get(slice);
-        if (use != null) {
-            uses.put(slice, use.plus(more));
-            touched.add(slice);
+        for (Slice slice : List.of(kind.v4(), kind.v6())) {
+            if (uses.get(slice) instanceof TableUse use) {
+                uses.put(slice, use.plus(change));
+                touched.add(slice);
+            }
         }
     }
 
@@ -177,16 +161,6 @@ final class TableNumbers {
                 freed.put(slice, now);
             }
         }
-        orphans.forEach((slots, slice) -> {
-            bySlots.remove(slots);
-            freed.put(slice, now);
-        });
-        return new Ids.Tables(
-                tables.done(), bySlots.done(), uses.done(), Map.of(), Collections.unmodifiableMap(freed), space);
-    }
-
-    /** Returns the tables whose reference counts may have changed. */
-    Set<Slice> touched() {
-        return touched;
+        return new Ids.Tables(tables.done(), bySlots.done(), uses.done(), freed, space);
     }
 }

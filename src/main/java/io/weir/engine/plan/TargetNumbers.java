@@ -10,6 +10,7 @@ import io.weir.model.Endpoint;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
@@ -21,20 +22,22 @@ final class TargetNumbers {
     private final SharedMap.Edit<Endpoint, TargetId> targets;
     private final SharedMap.Edit<Integer, Endpoint> endpoints;
     private final SharedMap.Edit<Integer, PortUse> ports;
-    private final UseCounts uses;
-    private final BitSet taken;
+    private final NumberPool pool;
     private final BitSet inMaps = new BitSet();
     private final Set<Integer> released = new LinkedHashSet<>();
-    private final Set<Integer> changed = new LinkedHashSet<>();
-    private final Set<Integer> changedPorts = new LinkedHashSet<>();
+
+    /** The indices that were allocated or freed in this update. */
+    final Set<Integer> changed = new LinkedHashSet<>();
+
+    /** The ports for which this update has added or removed a target. */
+    final BitSet changedPorts = new BitSet();
 
     /** @param inMaps the target indices that the BPF maps still use; none of them is given to a new target */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
         ports = before.ports().edit();
-        uses = before.uses().copy();
-        taken = (BitSet) before.taken().clone();
+        pool = before.pool().copy();
         inMaps.forEach(this.inMaps::set);
     }
 
@@ -43,21 +46,17 @@ final class TargetNumbers {
         TargetId before = targets.get(endpoint);
         int index = before == null ? allocate(endpoint) : before.index();
         int bits = before == null ? portBits : portBits | before.portBits();
-        uses.add(index, 1);
+        pool.addUses(index, 1);
         if (before == null || before.portBits() != bits || before.idleSince() != Ids.IN_USE) {
             targets.put(endpoint, new TargetId(index, bits, Ids.IN_USE));
         }
         count(endpoint.port(), before == null ? 0 : before.portBits(), bits);
-        if (before == null) {
-            endpoints.put(index, endpoint);
-            changed.add(index);
-        }
         return index;
     }
 
     /** Decrements a target's reference count. Index 0 stands for a target without an index, and is ignored. */
     void release(int index) {
-        if (index != 0 && uses.add(index, -1) == 0) {
+        if (index != 0 && pool.addUses(index, -1) == 0) {
             released.add(index);
         }
     }
@@ -69,28 +68,22 @@ final class TargetNumbers {
      * which keeps its index until its flows have ended. To get that effect, the index is claimed and released at once.
      */
     void retain(Endpoint endpoint) {
-        if (isKnown(endpoint) || nextFree() < State.TARGET_CAPACITY - RESERVED) {
+        if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {
             release(claim(endpoint, PortBits.TARGET_TCP));
         }
     }
 
     private int allocate(Endpoint endpoint) {
-        int index = nextFree();
+        int index = pool.nextFree(inMaps::get);
         if (index >= State.TARGET_CAPACITY) {
             throw new RefusedException(
                     Reason.NO_ROOM,
                     "no room for target " + endpoint + ": " + (State.TARGET_CAPACITY - 1)
                             + " are in use, including removed targets that still have connections");
         }
-        taken.set(index);
-        return index;
-    }
-
-    private int nextFree() {
-        int index = taken.nextClearBit(Ids.FIRST);
-        while (inMaps.get(index)) {
-            index = taken.nextClearBit(index + 1);
-        }
+        pool.taken.set(index);
+        endpoints.put(index, endpoint);
+        changed.add(index);
         return index;
     }
 
@@ -98,7 +91,7 @@ final class TargetNumbers {
         if (before != after) {
             PortUse use = ports.get(port);
             ports.put(port, (use == null ? PortUse.NONE : use).plus(before, -1).plus(after, 1));
-            changedPorts.add(port);
+            changedPorts.set(port);
         }
     }
 
@@ -106,22 +99,15 @@ final class TargetNumbers {
         return targets.get(endpoint) != null;
     }
 
-    int index(Endpoint endpoint) {
-        return id(endpoint).index();
-    }
-
-    private TargetId id(Endpoint endpoint) {
-        if (targets.get(endpoint) instanceof TargetId id) {
-            return id;
-        }
-        throw new IllegalStateException("target " + endpoint + " has no index");
+    TargetId id(Endpoint endpoint) {
+        return Objects.requireNonNull(targets.get(endpoint), "a target has no index");
     }
 
     /** Frees and returns the indices of removed targets, once their flows have ended and the reuse delay is over. */
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);
-            if (endpoint != null && uses.of(index) == 0) {
+            if (endpoint != null && pool.uses(index) == 0) {
                 targets.put(endpoint, new TargetId(index, id(endpoint).portBits(), now));
             }
         }
@@ -132,7 +118,7 @@ final class TargetNumbers {
                 count(endpoint.port(), id(endpoint).portBits(), 0);
                 targets.remove(endpoint);
                 endpoints.remove(index);
-                taken.clear(index);
+                pool.taken.clear(index);
                 changed.add(index);
                 gone.add(index);
             }
@@ -140,17 +126,7 @@ final class TargetNumbers {
         return gone;
     }
 
-    /** Returns the indices that were allocated or freed in this update. */
-    Set<Integer> changed() {
-        return changed;
-    }
-
-    /** Returns the port numbers for which this update has added or removed a target. */
-    Set<Integer> changedPorts() {
-        return changedPorts;
-    }
-
     Ids.Targets done() {
-        return new Ids.Targets(targets.done(), endpoints.done(), ports.done(), uses, taken);
+        return new Ids.Targets(targets.done(), endpoints.done(), ports.done(), pool);
     }
 }
