@@ -72,7 +72,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -177,7 +176,7 @@ public final class Node implements AutoCloseable {
         this.probes = new TargetProbes(engine, resolver, settings.control().dnsCache(), discovery, dsrRoutes::put);
         resources.add(probes, TargetProbes::close);
         network.onRouteChange(probes::checkUnreachableTargets);
-        SnapshotLookup names = new SnapshotLookup(engine::snapshot);
+        SnapshotLookup names = new SnapshotLookup(engine);
         clusterService.ifPresent(cluster -> cluster.replicate(dataplane, engine, resources));
         FailureLog failures = resources.add(
                 new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
@@ -268,10 +267,9 @@ public final class Node implements AutoCloseable {
 
     /** Throws if attaching failed on all listener interfaces. Ignores interfaces that the operator has detached. */
     private void requireListening() {
-        Map<String, Boolean> overrides = engine.state().overrides();
         List<HookStatus> hooks = status().hooks().stream()
                 .filter(hook -> hook.purposes().contains(Purpose.LISTEN))
-                .filter(hook -> overrides.getOrDefault(hook.interfaceName(), true))
+                .filter(hook -> !engine.state().isDetachedByOperator(hook.interfaceName()))
                 .toList();
         if (!hooks.isEmpty() && hooks.stream().allMatch(hook -> hook.attached().isEmpty())) {
             HookStatus first = hooks.getFirst();
@@ -345,16 +343,16 @@ public final class Node implements AutoCloseable {
     }
 
     /** Maps the data path's indexes to proxies and targets, using the engine's latest snapshot. */
-    private record SnapshotLookup(Supplier<Snapshot> snapshot) implements IndexLookup {
+    private record SnapshotLookup(Engine engine) implements IndexLookup {
 
         @Override
         public Optional<String> proxy(int number) {
-            return Optional.ofNullable(snapshot.get().proxyNames().get(number));
+            return Optional.ofNullable(engine.snapshot().proxyNames().get(number));
         }
 
         @Override
         public Optional<Endpoint> target(int index) {
-            return Optional.ofNullable(snapshot.get().targets().get(index));
+            return Optional.ofNullable(engine.snapshot().targets().get(index));
         }
     }
 }

@@ -3,17 +3,14 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
 import io.weir.model.CircuitBreaker;
-import io.weir.model.Desired;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
 import io.weir.policy.Cause;
-import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.Exclusion;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.Recovery;
 import io.weir.policy.UnhealthyOrigin;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,10 +37,6 @@ public record Adjustment(
 
     private static final Exclusion UNCHECKED = Exclusion.unhealthy("not checked yet");
 
-    public Adjustment {
-        exclusions = List.copyOf(exclusions);
-    }
-
     /** Whether the target has failed this node's checks, or the operator has declared it down. */
     public boolean hasFailed() {
         return exclusions.stream()
@@ -61,8 +54,9 @@ public record Adjustment(
     }
 
     /** Computes an adjustment for each target whose current weight differs from its configured weight. */
-    static Map<ProxyTarget, Adjustment> all(Conditions conditions, CheckResults checks, Desired desired, long now) {
-        Set<ProxyTarget> adjusted = StateMaps.keys(checks.own(), own -> own.status() == Status.UNKNOWN);
+    static Map<ProxyTarget, Adjustment> all(State state, long now) {
+        Conditions conditions = state.conditions();
+        Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().own(), own -> own.status() == Status.UNKNOWN);
         adjusted.addAll(StateMaps.unhealthy(conditions));
         adjusted.addAll(conditions.forced().keySet());
         adjusted.addAll(conditions.circuits().keySet());
@@ -71,27 +65,20 @@ public record Adjustment(
         if (adjusted.isEmpty()) {
             return Map.of();
         }
-        Map<String, CircuitBreaker> breakers = TargetFold.breakers(desired);
-        Duration step = desired.settings().control().health().recoveryStep();
+        Map<String, CircuitBreaker> breakers = state.breakers();
         Map<ProxyTarget, Adjustment> all = new HashMap<>();
         for (ProxyTarget target : adjusted) {
             if (breakers.get(target.proxy()) instanceof CircuitBreaker breaker) {
-                all.put(target, of(target, conditions, checks, breaker, step, now));
+                all.put(target, of(target, state, breaker, now));
             }
         }
         all.values().removeIf(NONE::equals);
         return Map.copyOf(all);
     }
 
-    private static Adjustment of(
-            ProxyTarget target,
-            Conditions conditions,
-            CheckResults checks,
-            CircuitBreaker breaker,
-            Duration recoveryStep,
-            long now) {
-        Circuit circuit = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-        Candidate candidate = circuit.applied(Candidate.of(1), breaker, now);
+    private static Adjustment of(ProxyTarget target, State state, CircuitBreaker breaker, long now) {
+        Conditions conditions = state.conditions();
+        Candidate candidate = state.circuit(target).applied(Candidate.of(1), breaker, now);
         Drain drain = conditions.drains().get(target);
         if (drain != null && drain.withholdsWeight()) {
             candidate = candidate.excluded(drain.isFailover() ? Exclusion.FAILED_OVER : Exclusion.DRAINED);
@@ -101,14 +88,14 @@ public record Adjustment(
         if (forced != null && !forced) {
             candidate = candidate.excluded(Exclusion.ADMINISTRATIVELY_DOWN);
         } else if (forced == null && health != null && health.status() == Status.UNHEALTHY) {
-            candidate = candidate.excluded(Exclusion.unhealthy(checks.text(target, health)));
+            candidate = candidate.excluded(Exclusion.unhealthy(state.checks().text(target, health)));
         }
-        UnhealthyOrigin doubt = forced == null ? checks.doubt(target) : UnhealthyOrigin.NONE;
+        UnhealthyOrigin doubt = forced == null ? state.checks().doubt(target) : UnhealthyOrigin.NONE;
         candidate = doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
         List<Exclusion> exclusions = candidate.exclusions();
         boolean keepsDatagrams = drain instanceof Drain.Draining && exclusions.equals(List.of(Exclusion.DRAINED));
         Long since = conditions.backSince().get(target);
-        int percent = since == null ? 100 : Recovery.percent(since, recoveryStep, now);
+        int percent = since == null ? 100 : Recovery.percent(since, state.recoveryStep(), now);
         return new Adjustment(exclusions, candidate.halfOpenShare(), percent, keepsDatagrams, doubt);
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The results of this node's own health checks, and the health reports of the cluster. A target's health is taken from
@@ -50,14 +51,15 @@ public record CheckResults(
         reports = Map.copyOf(reports);
     }
 
-    Optional<HealthStatus> health(ProxyTarget target, long now) {
+    @Nullable
+    HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus here = own.get(target);
         if (report != null && (report.fact.byHand() || report.awaitsCheck || here == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;
-            return Optional.of(new HealthStatus(status, report.fact.error(), now, report.peer));
+            return new HealthStatus(status, report.fact.error(), now, report.peer);
         }
-        return Optional.ofNullable(here).filter(result -> result.status() != Status.UNKNOWN);
+        return here == null || here.status() == Status.UNKNOWN ? null : here;
     }
 
     /** Returns the error of a target's failed health check, with the name of the peer if a peer ran the check. */
@@ -123,9 +125,7 @@ public record CheckResults(
     }
 
     CheckResults only(Predicate<ProxyTarget> kept) {
-        return new CheckResults(
-                StateMaps.only(own, kept),
-                localFaults.stream().filter(kept).collect(Collectors.toSet()),
-                StateMaps.only(reports, kept));
+        Set<ProxyTarget> faults = localFaults.stream().filter(kept).collect(Collectors.toSet());
+        return new CheckResults(StateMaps.only(own, kept), faults, StateMaps.only(reports, kept));
     }
 }

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * An update of the state that cluster nodes share about targets: health, circuit breakers, drains and overrides.
@@ -100,20 +99,6 @@ public record ClusterUpdate(
 
     private <V> Map<ProxyTarget, V> merged(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
         return unshared.contains(kind) ? later : StateMaps.merged(earlier, later);
-    }
-
-    ClusterUpdate only(Predicate<ProxyTarget> known) {
-        return new ClusterUpdate(
-                self,
-                StateMaps.only(health, known),
-                StateMaps.only(circuits, known),
-                StateMaps.only(drains, known),
-                StateMaps.only(forced, known),
-                StateMaps.only(counts, known),
-                connections,
-                draining,
-                unshared,
-                names);
     }
 
     public ClusterUpdate counting(Map<ProxyTarget, Long> other) {

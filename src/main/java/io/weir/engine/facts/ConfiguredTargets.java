@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,8 +24,7 @@ final class ConfiguredTargets {
     /** Returns all targets. The former addresses of a host name are included, because DNS may return them again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
-                .flatMap(proxy -> Stream.concat(
-                                TargetEndpoints.endpoints(proxy, observed), TargetEndpoints.former(proxy, observed))
+                .flatMap(proxy -> Stream.concat(observed.endpoints(proxy), observed.formerEndpoints(proxy))
                         .map(endpoint -> new ProxyTarget(proxy.name(), endpoint)))
                 .collect(Collectors.toSet());
     }
@@ -42,8 +40,10 @@ final class ConfiguredTargets {
         }
         Set<ProxyTarget> removed = new HashSet<>();
         for (Proxy proxy : Alignment.missing(before.proxies(), positions)) {
-            Optional<Proxy> now = Optional.ofNullable(changed.get(proxy.name()));
-            gone(proxy, now, observed).forEach(endpoint -> removed.add(new ProxyTarget(proxy.name(), endpoint)));
+            Proxy now = changed.get(proxy.name());
+            Set<Endpoint> gone =
+                    now == null ? candidates(groups(proxy), List.of(), observed) : gone(proxy, now, observed);
+            gone.forEach(endpoint -> removed.add(new ProxyTarget(proxy.name(), endpoint)));
         }
         return removed;
     }
@@ -57,7 +57,7 @@ final class ConfiguredTargets {
             Set<Endpoint> endpoints = byProxy.get(proxy.name());
             if (endpoints != null) {
                 removeTargets(proxy, endpoints, observed);
-                TargetEndpoints.former(proxy, observed).forEach(endpoints::remove);
+                observed.formerEndpoints(proxy).forEach(endpoints::remove);
             }
         }
         Set<ProxyTarget> missing = new HashSet<>();
@@ -65,11 +65,7 @@ final class ConfiguredTargets {
         return missing;
     }
 
-    private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
-        if (after.isEmpty()) {
-            return candidates(groups(before), List.of(), observed);
-        }
-        Proxy now = after.get();
+    private static Set<Endpoint> gone(Proxy before, Proxy now, Observed observed) {
         boolean hasSameRoutes = before.sourceRoutes() == now.sourceRoutes() && before.sniRoutes() == now.sniRoutes();
         Set<Endpoint> gone = hasSameRoutes
                 ? candidates(List.of(before.defaultGroup()), List.of(now.defaultGroup()), observed)
@@ -87,9 +83,7 @@ final class ConfiguredTargets {
         for (int i = 0; i < positions.length; i++) {
             boolean isKept = positions[i] >= 0 || i < later.size() && hasSameDestinations(earlier.get(i), later.get(i));
             if (!isKept) {
-                for (Target target : earlier.get(i).targets()) {
-                    candidates.addAll(TargetEndpoints.endpoints(target, observed));
-                }
+                earlier.get(i).targets().forEach(target -> candidates.addAll(observed.endpoints(target)));
             }
         }
         return candidates;
@@ -124,7 +118,7 @@ final class ConfiguredTargets {
 
     private static void removeTargets(Group group, Set<Endpoint> endpoints, Observed observed) {
         for (Target target : group.targets()) {
-            for (Endpoint endpoint : TargetEndpoints.endpoints(target, observed)) {
+            for (Endpoint endpoint : observed.endpoints(target)) {
                 endpoints.remove(endpoint);
             }
         }

@@ -54,9 +54,7 @@ public final class Failovers {
         }
         Failovers next = new Failovers(state, now);
         planned.forEach(next::settle);
-        return next.drains.equals(state.conditions().drains())
-                ? state
-                : state.with(state.conditions().withDrains(next.drains));
+        return next.drains.equals(state.conditions().drains()) ? state : state.withDrains(next.drains);
     }
 
     private void settle(ProxyStatus status) {

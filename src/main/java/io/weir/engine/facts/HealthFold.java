@@ -8,6 +8,7 @@ import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack.Status;
+import io.weir.policy.SharedFact;
 import io.weir.policy.UnhealthyOrigin;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,10 +54,10 @@ final class HealthFold {
         return with(state, after, changed.targets().keySet(), now);
     }
 
-    static State reported(State state, ClusterUpdate update, long now) {
+    static State reported(State state, Map<ProxyTarget, SharedFact.Health> facts, ClusterUpdate update, long now) {
         CheckResults before = state.checks();
         Map<ProxyTarget, Report> changed = new HashMap<>();
-        update.health().forEach((target, fact) -> {
+        facts.forEach((target, fact) -> {
             Report known = before.reports().get(target);
             if (known == null || !known.fact().equals(fact)) {
                 Optional<NodeId> peer = Optional.of(fact.node()).filter(node -> !node.equals(update.self()));
@@ -97,7 +98,7 @@ final class HealthFold {
                 HealthCheck defaults = proxy.healthDefaults(state.settings());
                 proxy.targets().forEach(target -> {
                     boolean isChecked = target.healthCheck().orElse(defaults).type() != HealthCheck.Type.NONE;
-                    for (Endpoint endpoint : TargetEndpoints.endpoints(target, state.observed())) {
+                    for (Endpoint endpoint : state.observed().endpoints(target)) {
                         ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                         if (added.contains(key) && seen.add(key) && isChecked) {
                             own.putIfAbsent(key, UNCHECKED);
@@ -118,8 +119,8 @@ final class HealthFold {
         Set<ProxyTarget> joined = new HashSet<>();
         for (Proxy proxy : state.proxies()) {
             if (proxy.isChecked(state.settings()) && proxy.names().anyMatch(name -> sources.containsKey(name.host()))) {
-                joined.addAll(TargetEndpoints.targets(proxy, next.observed()).toList());
-                TargetEndpoints.targets(proxy, state.observed()).forEach(joined::remove);
+                joined.addAll(next.observed().targets(proxy).toList());
+                state.observed().targets(proxy).forEach(joined::remove);
             }
         }
         State marked = withUnchecked(next.withConfiguredTargetsOnly(), joined);
@@ -136,7 +137,7 @@ final class HealthFold {
         Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
         for (ProxyTarget target : changed) {
             HealthStatus before = health.remove(target);
-            HealthStatus after = results.health(target, now).orElse(null);
+            HealthStatus after = results.health(target, now);
             if (after != null) {
                 long since = before != null && before.status() == after.status() ? before.since() : now;
                 health.put(target, new HealthStatus(after.status(), after.error(), since, after.seenBy()));

@@ -5,12 +5,15 @@ import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.model.SourceRoute.Source;
+import io.weir.model.Target;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The observed state of the host and its network.
@@ -54,6 +57,40 @@ public record Observed(
         return destination instanceof Destination.Named named
                 ? sources.getOrDefault(named.host(), Listing.EMPTY)
                 : Listing.EMPTY;
+    }
+
+    /** Returns a target's endpoints, sorted so that all nodes agree on the order. Empty for an unresolved name. */
+    public List<Endpoint> endpoints(Target target) {
+        return switch (target.destination()) {
+            case Destination.Fixed fixed -> List.of(fixed.endpoint());
+            case Destination.Named named
+            when sources.containsKey(named.host()) ->
+                listing(named).members().stream().map(Listing.Member::endpoint).toList();
+            case Destination.Named named -> endpoints(named, names).toList();
+        };
+    }
+
+    private static Stream<Endpoint> endpoints(Destination.Named named, Map<String, List<IpAddress>> addresses) {
+        return addresses.getOrDefault(named.host(), List.of()).stream()
+                .distinct()
+                .sorted()
+                .map(address -> new Endpoint(address, Optional.empty(), named.port()));
+    }
+
+    public Stream<Endpoint> endpoints(Proxy proxy) {
+        return proxy.targets().flatMap(target -> endpoints(target).stream()).distinct();
+    }
+
+    Stream<ProxyTarget> targets(Proxy proxy) {
+        return endpoints(proxy).map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
+    }
+
+    /** Returns a proxy's former endpoints, which DNS or service discovery no longer lists but may list again. */
+    Stream<Endpoint> formerEndpoints(Proxy proxy) {
+        return former.isEmpty() && sources.isEmpty()
+                ? Stream.of()
+                : proxy.names()
+                        .flatMap(name -> Stream.concat(endpoints(name, former), listing(name).former().stream()));
     }
 
     public Observed withNames(Map<String, List<IpAddress>> more) {

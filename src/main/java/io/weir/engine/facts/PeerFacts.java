@@ -26,11 +26,7 @@ record PeerFacts(
     }
 
     /** A cluster-wide drain, with the number of connections that each peer has reported for it. */
-    record SharedDrain(SharedFact.Drain drain, Map<NodeId, Long> connections) {
-        SharedDrain {
-            connections = Map.copyOf(connections);
-        }
-    }
+    record SharedDrain(SharedFact.Drain drain, Map<NodeId, Long> connections) {}
 
     boolean isEmpty() {
         return circuits.isEmpty() && drains.isEmpty();
@@ -65,11 +61,6 @@ record PeerFacts(
 
     private Map<NodeId, Long> connections(ProxyTarget target) {
         return drains.get(target) instanceof SharedDrain drain ? drain.connections() : Map.of();
-    }
-
-    /** Discards the connection counts that peers reported for a target. Call this when a new drain of it starts. */
-    PeerFacts forgettingDrain(ProxyTarget target) {
-        return withDrains(StateMaps.only(drains, other -> !other.equals(target)));
     }
 
     PeerFacts only(Predicate<ProxyTarget> kept) {

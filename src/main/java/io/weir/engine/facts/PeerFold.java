@@ -9,7 +9,7 @@ import io.weir.policy.SharedFact;
 import io.weir.policy.Transition;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Applies the cluster's shared target state (health, overrides, circuits, drains) to the engine's state. An update may
@@ -20,9 +20,8 @@ final class PeerFold {
     private PeerFold() {}
 
     static State folded(State state, ClusterUpdate update, long now) {
-        State next = update.draining()
-                .map(peers -> state.with(state.peers().withDraining(peers)))
-                .orElse(state);
+        State next =
+                state.with(update.draining().map(state.peers()::withDraining).orElse(state.peers()));
         if (next.desired().isEmpty()) {
             return next;
         }
@@ -35,13 +34,12 @@ final class PeerFold {
                 case FORCED -> next;
             };
         }
-        Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
-        ClusterUpdate known = update.only(present::contains);
-        next = HealthFold.reported(next, known, now);
-        next = forced(next, known);
-        next = circuits(next, known, now);
-        next = drains(next, known, now);
-        return counts(next, known);
+        Predicate<ProxyTarget> isConfigured = ConfiguredTargets.of(next.requireDesired(), next.observed())::contains;
+        next = HealthFold.reported(next, StateMaps.only(update.health(), isConfigured), update, now);
+        next = forced(next, StateMaps.only(update.forced(), isConfigured));
+        next = circuits(next, StateMaps.only(update.circuits(), isConfigured), update, now);
+        next = drains(next, StateMaps.only(update.drains(), isConfigured), update, now);
+        return counts(next, StateMaps.only(update.counts(), isConfigured));
     }
 
     private static State withoutPeerCircuits(State state, NodeId self) {
@@ -62,7 +60,13 @@ final class PeerFold {
                 undrain(drains, target, now);
             }
         });
-        return withDrains(state, drains, Map.of());
+        return state.withDrains(drains).with(state.peers().withDrains(Map.of()));
+    }
+
+    private static State withChangedDrains(
+            State state, Map<ProxyTarget, Drain> own, Map<ProxyTarget, SharedDrain> all) {
+        PeerFacts peers = state.peers();
+        return all.equals(peers.drains()) ? state : state.withDrains(own).with(peers.withDrains(all));
     }
 
     private static void undrain(Map<ProxyTarget, Drain> drains, ProxyTarget target, long now) {
@@ -70,26 +74,21 @@ final class PeerFold {
                 target, (_, drain) -> drain.on(new Drain.Event.Undrain(), now).state());
     }
 
-    private static State withDrains(State state, Map<ProxyTarget, Drain> drains, Map<ProxyTarget, SharedDrain> known) {
-        return state.with(state.conditions().withDrains(drains))
-                .with(state.peers().withDrains(known));
-    }
-
-    private static State forced(State state, ClusterUpdate update) {
-        if (update.forced().isEmpty()) {
+    private static State forced(State state, Map<ProxyTarget, SharedFact.Forced> facts) {
+        if (facts.isEmpty()) {
             return state;
         }
         Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
-        update.forced()
-                .forEach((target, fact) ->
-                        forced.compute(target, (_, _) -> fact.healthy().orElse(null)));
+        facts.forEach((target, fact) ->
+                forced.compute(target, (_, _) -> fact.healthy().orElse(null)));
         return state.with(state.conditions().withForced(forced));
     }
 
-    private static State circuits(State state, ClusterUpdate update, long now) {
+    private static State circuits(
+            State state, Map<ProxyTarget, SharedFact.Circuit> facts, ClusterUpdate update, long now) {
         Map<ProxyTarget, SharedFact.Circuit> known = new HashMap<>(state.peers().circuits());
         Map<ProxyTarget, Circuit> next = new HashMap<>();
-        update.circuits().forEach((target, fact) -> {
+        facts.forEach((target, fact) -> {
             if (!fact.equals(known.put(target, fact))) {
                 Transition<Circuit> to = state.circuit(target).on(event(fact, update), state.breaker(target), now);
                 next.put(target, to.state());
@@ -97,8 +96,7 @@ final class PeerFold {
         });
         return next.isEmpty()
                 ? state
-                : state.with(TargetFold.with(state.conditions(), next, now))
-                        .with(state.peers().withCircuits(known));
+                : TargetFold.withCircuits(state, next, now).with(state.peers().withCircuits(known));
     }
 
     private static Circuit.Event event(SharedFact.Circuit fact, ClusterUpdate update) {
@@ -111,10 +109,10 @@ final class PeerFold {
         return new Circuit.Event.PeerOpened(fact.held(), why);
     }
 
-    private static State drains(State state, ClusterUpdate update, long now) {
+    private static State drains(State state, Map<ProxyTarget, SharedFact.Drain> facts, ClusterUpdate update, long now) {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        update.drains().forEach((target, fact) -> {
+        facts.forEach((target, fact) -> {
             SharedDrain before = known.get(target);
             if (!fact.isDrained()) {
                 known.put(target, new SharedDrain(fact, Map.of()));
@@ -123,18 +121,17 @@ final class PeerFold {
                 known.put(target, new SharedDrain(fact, Map.of()));
                 long connections = update.connections().getOrDefault(target, 0L);
                 var start = new Drain.Event.Start(fact.timeout(), connections, state.drainingPeers());
-                drains.put(
-                        target,
-                        TargetFold.startDrain(drains.get(target), start, now).state());
+                Transition<Drain> to = TargetFold.startDrain(drains.get(target), start, now);
+                drains.put(target, to.state());
             }
         });
-        return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
+        return withChangedDrains(state, drains, known);
     }
 
-    private static State counts(State state, ClusterUpdate update) {
+    private static State counts(State state, Map<ProxyTarget, ClusterUpdate.PeersCounted> facts) {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        update.counts().forEach((target, counted) -> {
+        facts.forEach((target, counted) -> {
             SharedDrain before = known.get(target);
             if (before != null && before.drain().began().equals(counted.drain())) {
                 known.put(target, new SharedDrain(before.drain(), counted.connections()));
@@ -145,6 +142,6 @@ final class PeerFold {
                 drains.computeIfPresent(target, (_, drain) -> drain.joined(joined));
             }
         });
-        return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);
+        return withChangedDrains(state, drains, known);
     }
 }

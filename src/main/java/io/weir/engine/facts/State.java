@@ -5,12 +5,15 @@ import io.weir.engine.HealthStatus;
 import io.weir.engine.RefusedException;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
+import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.Circuit;
+import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.Recovery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -103,11 +106,28 @@ public record State(
         return desired.map(Desired::proxies).orElse(List.of());
     }
 
-    Circuit circuit(ProxyTarget target) {
+    public Duration recoveryStep() {
+        return settings().control().health().recoveryStep();
+    }
+
+    /** Finds an endpoint among the targets of the named proxy, or of all proxies. */
+    public List<ProxyTarget> find(Optional<String> proxy, Endpoint endpoint) {
+        return proxies().stream()
+                .filter(candidate -> proxy.isEmpty() || proxy.get().equals(candidate.name()))
+                .filter(candidate -> observed.endpoints(candidate).anyMatch(endpoint::equals))
+                .map(candidate -> new ProxyTarget(candidate.name(), endpoint))
+                .toList();
+    }
+
+    Map<String, CircuitBreaker> breakers() {
+        return proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy.circuitBreaker(settings())));
+    }
+
+    public Circuit circuit(ProxyTarget target) {
         return conditions.circuits().getOrDefault(target, Circuit.CLOSED);
     }
 
-    CircuitBreaker breaker(ProxyTarget target) {
+    public CircuitBreaker breaker(ProxyTarget target) {
         return requireDesired().proxies().stream()
                 .filter(proxy -> proxy.name().equals(target.proxy()))
                 .findFirst()
@@ -161,7 +181,7 @@ public record State(
     private State configured(Desired other) {
         State changed =
                 new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks, steering);
-        if (desired.isEmpty() || StateMaps.isEmpty(conditions) && checks.isEmpty()) {
+        if (desired.isEmpty() || hasNoTargetState()) {
             return changed.withConfiguredTargetsOnly();
         }
         Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), other, observed);
@@ -202,18 +222,24 @@ public record State(
         return new State(desired, overrides, observed, other, adjustments, peers, checks, steering);
     }
 
-    public State with(PeerFacts other) {
+    State withDrains(Map<ProxyTarget, Drain> drains) {
+        return with(conditions.withDrains(drains));
+    }
+
+    State with(PeerFacts other) {
         return new State(desired, overrides, observed, conditions, adjustments, other, checks, steering);
     }
 
     /** Advances the state to the given time, by recomputing time-dependent weights such as those of slow start. */
     public State at(long now) {
-        if (desired.isEmpty() || StateMaps.isEmpty(conditions) && checks.isEmpty() && adjustments.isEmpty()) {
+        if (desired.isEmpty() || hasNoTargetState() && adjustments.isEmpty()) {
             return this;
         }
-        Duration step = settings().control().health().recoveryStep();
-        Conditions upToDate = StateMaps.withoutRecovered(conditions, step, now);
-        Map<ProxyTarget, Adjustment> current = Adjustment.all(upToDate, checks, desired.get(), now);
+        Map<ProxyTarget, Long> recovering = new HashMap<>(conditions.backSince());
+        boolean anyRecovered =
+                recovering.values().removeIf(since -> Recovery.percent(since, recoveryStep(), now) == 100);
+        Conditions upToDate = anyRecovered ? conditions.withBackSince(recovering) : conditions;
+        Map<ProxyTarget, Adjustment> current = Adjustment.all(with(upToDate), now);
         Map<ProxyTarget, Adjustment> next = current.equals(adjustments) ? adjustments : current;
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
@@ -229,7 +255,7 @@ public record State(
 
     /** Discards the runtime state of targets that are no longer configured. */
     State withConfiguredTargetsOnly() {
-        if (StateMaps.isEmpty(conditions) && peers.isEmpty() && checks.isEmpty() || desired.isEmpty()) {
+        if (hasNoTargetState() && peers.isEmpty() || desired.isEmpty()) {
             return this;
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(desired.get(), observed);
@@ -237,10 +263,25 @@ public record State(
     }
 
     private State withTargets(Predicate<ProxyTarget> kept) {
-        return with(StateMaps.only(conditions, kept)).with(peers.only(kept)).with(checks.only(kept));
+        Conditions rest = conditions
+                .withHealth(StateMaps.only(conditions.health(), kept))
+                .withForced(StateMaps.only(conditions.forced(), kept))
+                .withCircuits(StateMaps.only(conditions.circuits(), kept))
+                .withDrains(StateMaps.only(conditions.drains(), kept))
+                .withBackSince(StateMaps.only(conditions.backSince(), kept));
+        return with(rest).with(peers.only(kept)).with(checks.only(kept));
     }
 
-    private static Set<String> checkedProxies(Desired desired) {
+    private boolean hasNoTargetState() {
+        return checks.isEmpty()
+                && conditions.health().isEmpty()
+                && conditions.forced().isEmpty()
+                && conditions.circuits().isEmpty()
+                && conditions.drains().isEmpty()
+                && conditions.backSince().isEmpty();
+    }
+
+    public static Set<String> checkedProxies(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))
                 .map(Proxy::name)

@@ -6,6 +6,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Desired;
 import io.weir.model.Group;
+import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
@@ -17,8 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Computes the engine's next state from its current state and an event. Refuses commands that are invalid. */
@@ -59,16 +59,14 @@ public final class StateFold {
 
             case Event.Restored restored -> State.of(restored, state.observed());
             case ClusterUpdate update -> PeerFold.folded(state, update, now);
-            case Event.ForceHealth force -> state.with(TargetFold.forced(state, force));
+            case Event.ForceHealth force -> TargetFold.forced(state, force);
             case Event.StartDrain start -> TargetFold.drained(state, start, now);
-            case Event.Undrain undrain -> state.with(TargetFold.undrained(state, undrain, now));
+            case Event.Undrain undrain -> TargetFold.undrained(state, undrain, now);
             case Event.Steer steer -> state.withSteering(steer.proxy(), steer.steering());
-            case Event.ForceCircuit force -> state.with(TargetFold.circuit(state, force, now));
+            case Event.ForceCircuit force -> TargetFold.circuit(state, force, now);
             case Event.HealthChanged changed -> HealthFold.checked(state, changed, now);
-            case Event.ChecksFailed failed ->
-                state.desired().isEmpty() ? state : state.with(TargetFold.failed(state, failed, now));
-            case Event.Counted counted ->
-                state.desired().isEmpty() ? state : state.with(TargetFold.counted(state, counted, now));
+            case Event.ChecksFailed failed -> state.desired().isEmpty() ? state : TargetFold.failed(state, failed, now);
+            case Event.Counted counted -> state.desired().isEmpty() ? state : TargetFold.counted(state, counted, now);
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
             case Event.NetworkChanged _, Event.ReplicasStored _ -> state; // the class Reconciliation handles these
@@ -145,32 +143,25 @@ public final class StateFold {
     }
 
     private static int position(List<Proxy> proxies, String name) {
-        return position(proxies, proxy -> proxy.name().equals(name), () -> RefusedException.unknownProxy(name));
+        return position(proxies, Proxy::name, name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
     private static int position(Proxy proxy, Source source) {
-        String missing = "proxy '" + proxy.name() + "' has no route for " + source.text();
-        return position(
-                proxy.sourceRoutes(),
-                route -> route.source().equals(source),
-                () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
+        return position(proxy.sourceRoutes(), SourceRoute::source, source)
+                .orElseThrow(() -> unknownRoute(proxy, "route for " + source.text()));
     }
 
     private static int position(Proxy proxy, String hostname) {
-        String missing = "proxy '" + proxy.name() + "' has no SNI route for " + hostname;
-        return position(
-                proxy.sniRoutes(),
-                route -> route.hostname().equals(hostname),
-                () -> new RefusedException(Reason.UNKNOWN_ROUTE, missing));
+        return position(proxy.sniRoutes(), SniRoute::hostname, hostname)
+                .orElseThrow(() -> unknownRoute(proxy, "SNI route for " + hostname));
     }
 
-    private static <T> int position(List<T> list, Predicate<T> isWanted, Supplier<RefusedException> missing) {
-        for (int i = 0; i < list.size(); i++) {
-            if (isWanted.test(list.get(i))) {
-                return i;
-            }
-        }
-        throw missing.get();
+    private static <T, K> Optional<Integer> position(List<T> list, Function<T, K> key, K wanted) {
+        return Optional.of(MappedList.of(list, key).indexOf(wanted)).filter(index -> index >= 0);
+    }
+
+    private static RefusedException unknownRoute(Proxy proxy, String route) {
+        return new RefusedException(Reason.UNKNOWN_ROUTE, "proxy '" + proxy.name() + "' has no " + route);
     }
 
     private static Proxy regrouped(Proxy proxy, Optional<Source> source, UnaryOperator<Group> change) {

@@ -3,8 +3,6 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
-import io.weir.policy.Recovery;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -31,26 +29,6 @@ public final class StateMaps {
         return keys(conditions.health(), health -> health.status() == HealthTrack.Status.UNHEALTHY);
     }
 
-    /** Whether no target has a check result, override, circuit breaker, drain or slow start. Ignores counters. */
-    static boolean isEmpty(Conditions conditions) {
-        return conditions.health().isEmpty()
-                && conditions.forced().isEmpty()
-                && conditions.circuits().isEmpty()
-                && conditions.drains().isEmpty()
-                && conditions.backSince().isEmpty();
-    }
-
-    static Conditions only(Conditions conditions, Predicate<ProxyTarget> kept) {
-        return new Conditions(
-                only(conditions.health(), kept),
-                only(conditions.forced(), kept),
-                only(conditions.circuits(), kept),
-                only(conditions.drains(), kept),
-                only(conditions.backSince(), kept),
-                conditions.balances(),
-                conditions.tallies());
-    }
-
     /** Filters a map by target. Returns the same map instance if no entry is removed. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
@@ -59,14 +37,6 @@ public final class StateMaps {
         Map<ProxyTarget, V> rest = new HashMap<>(map);
         rest.keySet().removeIf(kept.negate());
         return rest;
-    }
-
-    /** Ends slow start for the targets that have reached their full weight. */
-    static Conditions withoutRecovered(Conditions conditions, Duration step, long now) {
-        Set<ProxyTarget> recovered = keys(conditions.backSince(), since -> Recovery.percent(since, step, now) == 100);
-        return recovered.isEmpty()
-                ? conditions
-                : conditions.withBackSince(only(conditions.backSince(), target -> !recovered.contains(target)));
     }
 
     static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {

@@ -4,7 +4,6 @@ import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.model.CircuitBreaker;
-import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
@@ -30,60 +29,52 @@ final class TargetFold {
     private TargetFold() {}
 
     /** Counts failed health checks as errors for the circuit breakers. {@code state.desired()} must be present. */
-    static Conditions failed(State state, Event.ChecksFailed failed, long now) {
-        Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
-        Map<ProxyTarget, Sample> samples = new HashMap<>();
+    static State failed(State state, Event.ChecksFailed failed, long now) {
+        Map<String, CircuitBreaker> breakers = state.breakers();
+        Map<ProxyTarget, Circuit> next = new HashMap<>();
         failed.targets().forEach((target, checks) -> {
-            if (breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT).enabled()) {
-                samples.put(target, new Sample(0, checks, checks));
+            CircuitBreaker breaker = breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT);
+            if (breaker.enabled()) {
+                var sample = new Circuit.Event.Counted(new Sample(0, checks, checks));
+                next.put(target, state.circuit(target).on(sample, breaker, now).state());
             }
         });
-        return sampled(state, samples, now);
+        return withCircuits(state, next, now);
     }
 
     /** Updates circuit breakers and drains from the data path's counters. {@code state.desired()} must be present. */
-    static Conditions counted(State state, Event.Counted counted, long now) {
+    static State counted(State state, Event.Counted counted, long now) {
         Set<String> withCircuits = state.conditions().circuits().keySet().stream()
                 .map(ProxyTarget::proxy)
                 .collect(Collectors.toSet());
-        Map<ProxyTarget, Sample> samples = new HashMap<>();
+        Map<ProxyTarget, Circuit> next = new HashMap<>();
         for (Proxy proxy : state.proxies()) {
-            if (proxy.circuitBreaker(state.settings()).enabled() || withCircuits.contains(proxy.name())) {
-                TargetEndpoints.targets(proxy, state.observed())
-                        .forEach(target -> samples.put(target, counted.samples().getOrDefault(target, Sample.NONE)));
+            CircuitBreaker breaker = proxy.circuitBreaker(state.settings());
+            if (breaker.enabled() || withCircuits.contains(proxy.name())) {
+                state.observed().targets(proxy).forEach(target -> {
+                    var sample = new Circuit.Event.Counted(counted.samples().getOrDefault(target, Sample.NONE));
+                    next.put(
+                            target,
+                            state.circuit(target).on(sample, breaker, now).state());
+                });
             }
         }
-        Conditions conditions = sampled(state, samples, now);
+        Conditions conditions = withCircuits(state, next, now).conditions();
         Map<ProxyTarget, Drain> drains = new HashMap<>(conditions.drains());
         PeerFacts peers = state.peers();
         counted.remaining().forEach((target, here) -> {
             var total = new Drain.Event.Counted(here + peers.remaining(target), peers.uncounted(target));
             drains.computeIfPresent(target, (_, drain) -> drain.on(total, now).state());
         });
-        return conditions.withDrains(drains).withTallies(counted.tallies());
-    }
-
-    static Map<String, CircuitBreaker> breakers(Desired desired) {
-        return desired.proxies().stream()
-                .collect(Collectors.toMap(Proxy::name, proxy -> proxy.circuitBreaker(desired.settings())));
-    }
-
-    private static Conditions sampled(State state, Map<ProxyTarget, Sample> samples, long now) {
-        Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
-        Map<ProxyTarget, Circuit> next = new HashMap<>();
-        samples.forEach((target, sample) -> {
-            CircuitBreaker breaker = breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT);
-            Transition<Circuit> to = state.circuit(target).on(new Circuit.Event.Counted(sample), breaker, now);
-            next.put(target, to.state());
-        });
-        return with(state.conditions(), next, now);
+        return state.with(conditions.withDrains(drains).withTallies(counted.tallies()));
     }
 
     /**
      * Applies new states of circuit breakers. When a circuit closes, its target begins slow start. A closed
      * circuit without errors is the default, so it is not stored.
      */
-    static Conditions with(Conditions conditions, Map<ProxyTarget, Circuit> next, long now) {
+    static State withCircuits(State state, Map<ProxyTarget, Circuit> next, long now) {
+        Conditions conditions = state.conditions();
         Map<ProxyTarget, Circuit> circuits = new HashMap<>(conditions.circuits());
         Map<ProxyTarget, Long> backSince = new HashMap<>(conditions.backSince());
         next.forEach((target, after) -> {
@@ -95,15 +86,15 @@ final class TargetFold {
                 backSince.remove(target);
             }
         });
-        return conditions.withCircuits(circuits).withBackSince(backSince);
+        return state.with(conditions.withCircuits(circuits).withBackSince(backSince));
     }
 
-    static Conditions forced(State state, Event.ForceHealth force) {
+    static State forced(State state, Event.ForceHealth force) {
         Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
         for (ProxyTarget target : requireTargets(state, Optional.of(force.proxy()), force.target())) {
             force.healthy().ifPresentOrElse(healthy -> forced.put(target, healthy), () -> forced.remove(target));
         }
-        return state.conditions().withForced(forced);
+        return state.with(state.conditions().withForced(forced));
     }
 
     static State drained(State state, Event.StartDrain start, long now) {
@@ -116,11 +107,10 @@ final class TargetFold {
             var event = new Drain.Event.Start(timeout, connections, state.drainingPeers());
             return startDrain(before.get(target), event, now);
         });
-        PeerFacts peers = state.peers();
-        for (ProxyTarget target : targets) {
-            peers = Objects.equals(started.get(target), before.get(target)) ? peers : peers.forgettingDrain(target);
-        }
-        return state.with(peers).with(state.conditions().withDrains(StateMaps.merged(before, started)));
+        // The connection counts that peers reported for an earlier drain do not apply to a new one.
+        Map<ProxyTarget, Drain> after = StateMaps.merged(before, started);
+        var counts = StateMaps.only(state.peers().drains(), key -> Objects.equals(before.get(key), after.get(key)));
+        return state.withDrains(after).with(state.peers().withDrains(counts));
     }
 
     /** Starts a drain, but does not restart one that is in progress. */
@@ -130,7 +120,7 @@ final class TargetFold {
                 : previous.on(start, now);
     }
 
-    static Conditions undrained(State state, Event.Undrain undrain, long now) {
+    static State undrained(State state, Event.Undrain undrain, long now) {
         List<ProxyTarget> targets = requireTargets(state, undrain.proxy(), undrain.target());
         Map<ProxyTarget, Drain> drains = state.conditions().drains();
         List<ProxyTarget> drained = targets.stream().filter(drains::containsKey).toList();
@@ -141,7 +131,7 @@ final class TargetFold {
             Map<ProxyTarget, Drain> cancelled = transitions(
                     drained,
                     target -> Objects.requireNonNull(drains.get(target)).on(new Drain.Event.Undrain(), now));
-            return state.conditions().withDrains(StateMaps.merged(drains, cancelled));
+            return state.withDrains(StateMaps.merged(drains, cancelled));
         } catch (RefusedException refused) {
             throw targets.stream()
                     .filter(target -> !state.conditions().forced().getOrDefault(target, true))
@@ -154,20 +144,22 @@ final class TargetFold {
         }
     }
 
-    static Conditions circuit(State state, Event.ForceCircuit force, long now) {
+    static State circuit(State state, Event.ForceCircuit force, long now) {
         Map<ProxyTarget, Circuit> next = transitions(
                 requireTargets(state, force.proxy(), force.target()),
                 target -> state.circuit(target).on(force.action().event(), state.breaker(target), now));
-        Conditions after = with(state.conditions(), next, now);
-        return force.action() == Event.CircuitAction.RESET // a reset skips slow start
-                ? after.withBackSince(StateMaps.only(after.backSince(), target -> !next.containsKey(target)))
-                : after;
+        Conditions after = withCircuits(state, next, now).conditions();
+        if (force.action() == Event.CircuitAction.RESET) { // a reset skips slow start
+            after = after.withBackSince(StateMaps.only(after.backSince(), target -> !next.containsKey(target)));
+        }
+        return state.with(after);
     }
 
     private static List<ProxyTarget> requireTargets(State state, Optional<String> proxy, Endpoint endpoint) {
-        List<ProxyTarget> targets = TargetEndpoints.find(state.requireDesired(), proxy, endpoint, state.observed());
+        List<ProxyTarget> targets = state.find(proxy, endpoint);
         if (targets.isEmpty()) {
-            throw proxy.isPresent() && state.proxies().stream().map(Proxy::name).noneMatch(proxy.get()::equals)
+            List<Proxy> proxies = state.requireDesired().proxies();
+            throw proxy.isPresent() && proxies.stream().map(Proxy::name).noneMatch(proxy.get()::equals)
                     ? RefusedException.unknownProxy(proxy.get())
                     : RefusedException.unknownTarget(proxy, endpoint);
         }

@@ -12,7 +12,6 @@ import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
-import io.weir.model.Feed;
 import io.weir.model.Interrupts;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
@@ -36,10 +35,7 @@ public final class Engine implements AutoCloseable {
     private static final long MAX_WAIT_MS = 1_000;
 
     private final LongSupplier clock;
-    private final Feed<Notice> notices = new Feed<>();
-    private final Feed<List<RouteChange>> routes = new Feed<>();
     private final Mailbox mailbox = new Mailbox();
-    private final Downtimes downtimes;
     private final SnapshotPublisher publisher;
 
     /** Only the engine's thread may use this object. */
@@ -52,8 +48,7 @@ public final class Engine implements AutoCloseable {
     /** The clock must be monotonic and count milliseconds. */
     public Engine(
             Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
-        this.downtimes = new Downtimes(clock);
-        this.publisher = new SnapshotPublisher(notices, routes, downtimes);
+        this.publisher = new SnapshotPublisher(new Downtimes(clock));
         this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
         this.clock = clock;
     }
@@ -83,7 +78,7 @@ public final class Engine implements AutoCloseable {
     }
 
     public Downtime downtime(ProxyTarget target) {
-        return downtimes.of(target);
+        return publisher.downtimes.of(target);
     }
 
     /** Returns the immutable internal state from which the latest snapshot was made. */
@@ -115,20 +110,20 @@ public final class Engine implements AutoCloseable {
 
     /** Publishes another component's notice, for example that a VIP or a cluster member has changed. */
     public void announce(Notice notice) {
-        notices.tell(notice);
+        publisher.notices.tell(notice);
     }
 
     public Subscription<Notice> subscribe(int capacity) {
-        return notices.subscribe(capacity);
+        return publisher.notices.subscribe(capacity);
     }
 
     public <K extends Notice> Subscription<K> subscribe(int capacity, Class<K> kind) {
-        return notices.subscribe(capacity, kind);
+        return publisher.notices.subscribe(capacity, kind);
     }
 
     /** Subscribes to route changes. All changes of one snapshot arrive as one list. */
     public Subscription<List<RouteChange>> subscribeRoutes(int capacity) {
-        return routes.subscribe(capacity);
+        return publisher.routes.subscribe(capacity);
     }
 
     /** Runs the loop in a thread of its own until {@link #close}. */

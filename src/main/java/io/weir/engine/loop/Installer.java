@@ -12,7 +12,6 @@ import io.weir.engine.image.Image.Hook;
 import io.weir.engine.image.ImageDiff;
 import io.weir.engine.image.Write;
 import io.weir.engine.plan.ImagePlan;
-import io.weir.model.Desired;
 import io.weir.model.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,13 +54,10 @@ final class Installer {
      * Refuses to give a proxy its first SNI routes if the kernel cannot load the SNI programs, because the proxy would
      * stop accepting connections. The initial configuration is never refused, because that would stop every proxy.
      */
-    void requireServable(Optional<Desired> before, Optional<Desired> after) {
-        if (before.isEmpty() || after.isEmpty()) {
-            return;
-        }
-        Set<String> gaining = withSniRoutes(after.get());
-        gaining.removeAll(withSniRoutes(before.get()));
-        if (!gaining.isEmpty()) {
+    void requireServable(State before, State after) {
+        Set<String> gaining = withSniRoutes(after);
+        gaining.removeAll(withSniRoutes(before));
+        if (before.desired().isPresent() && !gaining.isEmpty()) {
             dataplane.loadDelayedBinding().ifPresent(error -> {
                 throw new RefusedException(
                         RefusedException.Reason.UNSUPPORTED,
@@ -70,8 +66,8 @@ final class Installer {
         }
     }
 
-    private static Set<String> withSniRoutes(Desired desired) {
-        return desired.proxies().stream()
+    private static Set<String> withSniRoutes(State state) {
+        return state.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(Proxy::name)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -91,22 +87,20 @@ final class Installer {
     Map<String, String> install(Image image, long now) {
         Image before = installed();
         installed = Optional.empty(); // if a write below throws, the next call must re-read the kernel's maps
-        Map<String, Hook> hooks = new HashMap<>(image.hooks());
+        Map<String, Hook> hooks = new HashMap<>(before.hooks());
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
-            switch (write) {
-                case Write.Attach(String name, Hook _) -> {
-                    if (!tryHook(write, name, now, newFailures)) {
-                        restore(hooks, name, before);
-                    }
+            if (write instanceof Write.Attach(String name, Hook hook)) {
+                if (tryHook(write, name, now, newFailures)) {
+                    hooks.put(name, hook);
                 }
-                case Write.Detach(String name) -> {
-                    // If attaching to another interface has failed, do not detach: a rollback would need this one.
-                    if (!newFailures.isEmpty() || !tryHook(write, name, now, newFailures)) {
-                        restore(hooks, name, before);
-                    }
+            } else if (write instanceof Write.Detach(String name)) {
+                // If attaching to another interface has failed, do not detach: a rollback would need this one.
+                if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
+                    hooks.remove(name);
                 }
-                default -> dataplane.apply(write);
+            } else {
+                dataplane.apply(write);
             }
         }
         dataplane.tidy();
@@ -148,10 +142,6 @@ final class Installer {
             }
             return false;
         }
-    }
-
-    private static void restore(Map<String, Hook> hooks, String name, Image before) {
-        hooks.compute(name, (_, _) -> before.hooks().get(name));
     }
 
     void networkChanged() {

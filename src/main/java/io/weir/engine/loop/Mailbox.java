@@ -20,7 +20,15 @@ final class Mailbox {
 
     static final int CAPACITY = 4096;
 
-    record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {}
+    record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {
+        boolean isReplace() {
+            return event instanceof Event.Replace;
+        }
+
+        void fail(RuntimeException failure) {
+            answer.completeExceptionally(failure);
+        }
+    }
 
     /** The result of merging {@code count} consecutive facts into one. */
     private record Merged(Fact fact, long count) {
@@ -77,14 +85,13 @@ final class Mailbox {
      */
     static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
         List<List<PendingCommand>> batches = new ArrayList<>();
-        boolean followsAlone = true;
         for (PendingCommand command : commands) {
-            boolean alone = command.event() instanceof Event.Replace;
-            if (alone || followsAlone) {
+            if (batches.isEmpty()
+                    || command.isReplace()
+                    || batches.getLast().getLast().isReplace()) {
                 batches.add(new ArrayList<>());
             }
             batches.getLast().add(command);
-            followsAlone = alone;
         }
         return batches.isEmpty() ? List.of(List.of()) : batches;
     }
@@ -114,7 +121,7 @@ final class Mailbox {
             closed = true;
             notifyAll();
         }
-        takeCommands(CAPACITY).forEach(command -> command.answer().completeExceptionally(closed()));
+        takeCommands(CAPACITY).forEach(command -> command.fail(closed()));
     }
 
     static RefusedException closed() {

@@ -1,17 +1,21 @@
 package io.weir.engine.loop;
 
 import io.weir.engine.Conditions;
-import io.weir.engine.facts.Decisions;
 import io.weir.engine.facts.Event;
+import io.weir.engine.facts.Event.HealthChanged.Checked;
 import io.weir.engine.facts.State;
 import io.weir.model.ProxyTarget;
+import io.weir.policy.Circuit;
 import io.weir.policy.Decision;
+import io.weir.policy.Drain;
+import io.weir.policy.HealthTrack.Status;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Collects the changes of target state that one engine iteration makes, and then sends them to the peers. */
 final class PeerUpdates {
@@ -36,7 +40,7 @@ final class PeerUpdates {
 
     void folded(Event event) {
         switch (event) {
-            case Event.HealthChanged changed -> checked.addAll(Decisions.of(changed));
+            case Event.HealthChanged(var results) -> results.forEach(this::checked);
             case Event.ChecksFailed failed ->
                 failedChecks.addAll(failed.targets().keySet());
             case Event.Counted counted -> remaining = counted.remaining();
@@ -44,18 +48,32 @@ final class PeerUpdates {
         }
     }
 
-    /**
-     * Sends the collected changes to the peers, and starts collecting again. If failed health checks have opened a
-     * circuit breaker, only the check result is sent, because peers can verify that result themselves.
-     */
+    /** A target that this host cannot route to counts as unchecked. */
+    private void checked(ProxyTarget target, Optional<Checked> change) {
+        Checked result = change.orElse(null);
+        if (result == null || result.isLocalFault()) {
+            checked.add(new Decision.Unchecked(target));
+        } else if (result.status() != Status.UNKNOWN) {
+            checked.add(new Decision.Checked(target, result.status() == Status.HEALTHY, result.error()));
+        }
+    }
+
+    /** Sends the collected changes to the peers, and starts collecting again. */
     void send(State after) {
+        Conditions now = after.conditions();
         List<Decision> decisions = new ArrayList<>(checked);
-        decisions.addAll(Decisions.between(before, after));
-        decisions.removeIf(decision ->
-                decision instanceof Decision.Opened opened && !opened.held() && failedChecks.contains(opened.target()));
-        Map<ProxyTarget, Optional<Boolean>> forced = Decisions.forced(before, after);
+        if (after.desired().isPresent()) {
+            Conditions.differing(before.circuits(), now.circuits()).forEach(key -> addCircuit(decisions, key, after));
+            Conditions.differing(before.drains(), now.drains()).forEach(key -> addDrain(decisions, key, now));
+        }
+        Map<ProxyTarget, Optional<Boolean>> forced = new TreeMap<>();
+        for (ProxyTarget target : Conditions.differing(before.forced(), now.forced())) {
+            if (isConfigured(target, after)) {
+                forced.put(target, Optional.ofNullable(now.forced().get(target)));
+            }
+        }
         Map<ProxyTarget, Long> counted = remaining;
-        begin(after.conditions());
+        begin(now);
         if (!decisions.isEmpty()) {
             outbox.decided(decisions);
         }
@@ -65,5 +83,38 @@ final class PeerUpdates {
         if (!counted.isEmpty()) {
             outbox.counted(counted);
         }
+    }
+
+    private void addCircuit(List<Decision> decisions, ProxyTarget target, State after) {
+        Circuit earlier = before.circuits().getOrDefault(target, Circuit.CLOSED);
+        boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
+        if (after.circuit(target) instanceof Circuit.Open open) {
+            boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
+            // A missing route concerns only this host. For failed checks, peers get the result, which they can verify.
+            boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
+            if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
+                decisions.add(new Decision.Opened(target, open.held(), open.why()));
+            }
+        } else if (after.circuit(target) instanceof Circuit.Closed && !(earlier instanceof Circuit.Closed)) {
+            // Removing the target or disabling the breaker also closes the circuit, but concerns only this node.
+            if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
+                decisions.add(new Decision.Closed(target));
+            }
+        }
+    }
+
+    private void addDrain(List<Decision> decisions, ProxyTarget target, Conditions after) {
+        Drain earlier = before.isDrained(target) ? before.drains().get(target) : null;
+        Drain drain = after.drains().get(target);
+        if (drain instanceof Drain.Draining(Drain.Course course)
+                && (earlier == null || earlier.course().since() != course.since())) {
+            decisions.add(new Decision.Drained(target, course.timeout()));
+        } else if (drain instanceof Drain.Cancelled && earlier != null) {
+            decisions.add(new Decision.Undrained(target));
+        }
+    }
+
+    private static boolean isConfigured(ProxyTarget target, State state) {
+        return !state.find(Optional.of(target.proxy()), target.endpoint()).isEmpty();
     }
 }

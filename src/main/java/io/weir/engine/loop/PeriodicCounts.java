@@ -5,12 +5,13 @@ import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
-import io.weir.engine.facts.StateMaps;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.TargetCounters.Reading;
+import io.weir.engine.plan.Ids;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Drain;
 import io.weir.policy.Recovery;
@@ -22,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Periodically reads the data path's counters, for circuit breakers and for targets that are being drained. */
 final class PeriodicCounts {
@@ -37,15 +39,6 @@ final class PeriodicCounts {
 
     /** Each target's counters as they were last read for the circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
-
-    /** The target indices and proxy ids in the BPF maps. A removed target stays listed until its index is freed. */
-    private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
-        static Numbers of(Optional<ImagePlan> plan) {
-            return plan.map(ImagePlan::ids)
-                    .map(ids -> new Numbers(ids.targets().endpoints(), ids.proxies()))
-                    .orElse(new Numbers(Map.of(), Map.of()));
-        }
-    }
 
     PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows, Consumer<String> errors) {
         this.errors = errors;
@@ -67,7 +60,7 @@ final class PeriodicCounts {
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
         }
-        Duration step = state.settings().control().health().recoveryStep();
+        Duration step = state.recoveryStep();
         for (long since : state.conditions().backSince().values()) {
             next = Math.min(next, Recovery.nextChange(since, step, now).orElse(now));
         }
@@ -75,10 +68,7 @@ final class PeriodicCounts {
     }
 
     /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
-    Optional<Event.Counted> due(State state, Optional<ImagePlan> plan, long now) {
-        if (state.desired().isEmpty()) {
-            return Optional.empty();
-        }
+    Optional<Event.Counted> due(State state, ImagePlan plan, long now) {
         boolean circuits = wantsCircuits(state) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
 
@@ -88,22 +78,21 @@ final class PeriodicCounts {
         circuitsAt = circuits ? now + CIRCUITS_EVERY_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
         drainsAt = drains ? now + drainInterval.toMillis() : drainsAt;
-        Numbers numbers = Numbers.of(plan);
-        Map<ProxyTarget, Long> remaining = drains ? remaining(state, numbers) : Map.of();
+        Map<ProxyTarget, Long> remaining = drains ? remaining(state, plan.ids()) : Map.of();
         return circuits
-                ? Optional.of(countForCircuits(numbers, remaining))
+                ? Optional.of(countForCircuits(plan, remaining))
                 : Optional.of(new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
     }
 
     /** Adds this node's connection counts to an event that starts a drain. Returns other events unchanged. */
-    Event withConnections(Event event, State state, Optional<ImagePlan> plan) {
+    Event withConnections(Event event, State state, Ids ids) {
         return switch (event) {
-            case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), Numbers.of(plan)));
+            case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), ids));
             case ClusterUpdate update -> {
                 Map<ProxyTarget, Long> connections = new HashMap<>();
                 update.drains().forEach((target, drain) -> {
                     if (drain.isDrained() && !state.conditions().isDrained(target)) {
-                        connections.put(target, connectionsOrZero(target, Numbers.of(plan)));
+                        connections.put(target, connectionsOrZero(target, ids));
                     }
                 });
                 yield update.counting(connections);
@@ -113,9 +102,9 @@ final class PeriodicCounts {
     }
 
     /** Returns 0 if the counters cannot be read, so that a drain that a peer has requested still starts. */
-    private long connectionsOrZero(ProxyTarget target, Numbers numbers) {
+    private long connectionsOrZero(ProxyTarget target, Ids ids) {
         try {
-            return connections(Optional.of(target.proxy()), target.endpoint(), numbers)
+            return connections(Optional.of(target.proxy()), target.endpoint(), ids)
                     .getOrDefault(target.proxy(), 0L);
         } catch (DataplaneException unreadable) {
             errors.accept(String.valueOf(unreadable.getMessage()));
@@ -124,21 +113,15 @@ final class PeriodicCounts {
     }
 
     /** Counts a target's active flows by proxy name. If {@code only} is present, only that proxy is counted. */
-    private Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
-        Set<Integer> indices = indices(target, numbers);
-        Map<Integer, Long> former = countsOfFormerProxies(numbers);
+    private Map<String, Long> connections(Optional<String> only, Endpoint target, Ids ids) {
+        Map<Integer, Long> former = countsOfFormerProxies(ids);
         Map<String, Long> connections = new HashMap<>();
-        numbers.proxies().forEach((name, proxy) -> {
+        ids.proxies().forEach((name, proxy) -> {
             if (only.isEmpty() || only.get().equals(name)) {
-                connections.put(name, connections(proxy, indices, former));
+                connections.put(name, connections(proxy, target, ids, former));
             }
         });
         return connections;
-    }
-
-    /** Finds a target's indices in the BPF maps. This is a linear search, so do not repeat it for every proxy. */
-    private static Set<Integer> indices(Endpoint target, Numbers numbers) {
-        return StateMaps.keys(numbers.targets(), target::equals);
     }
 
     /**
@@ -146,25 +129,24 @@ final class PeriodicCounts {
      * proxy gets a new id, but its connections keep the old id. Weir can then no longer tell which proxy these
      * connections belong to. To be safe, every drain of their target waits for them, whichever proxy the drain is for.
      */
-    private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
-        return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
+    private Map<Integer, Long> countsOfFormerProxies(Ids ids) {
+        return activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
     }
 
-    private long connections(int proxy, Set<Integer> indices, Map<Integer, Long> former) {
-        return indices.stream()
-                .mapToLong(index -> Math.max(0, activeFlows.flowsOn(proxy, index) + former.getOrDefault(index, 0L)))
-                .sum();
+    private long connections(int proxy, Endpoint target, Ids ids, Map<Integer, Long> former) {
+        return ids.targets().ids().get(target) instanceof Ids.TargetId id
+                ? Math.max(0, activeFlows.flowsOn(proxy, id.index()) + former.getOrDefault(id.index(), 0L))
+                : 0;
     }
 
-    private Event.Counted countForCircuits(Numbers numbers, Map<ProxyTarget, Long> remaining) {
-        Map<Integer, Reading> readings =
-                tallies.tallies(Set.copyOf(numbers.targets().keySet()));
-        Map<Integer, String> names = new HashMap<>();
-        numbers.proxies().forEach((name, proxy) -> names.put(proxy, name));
+    private Event.Counted countForCircuits(ImagePlan plan, Map<ProxyTarget, Long> remaining) {
+        Map<Integer, Endpoint> targets = plan.ids().targets().endpoints();
+        Map<Integer, Reading> readings = tallies.tallies(Set.copyOf(targets.keySet()));
+        Map<Integer, String> names = plan.proxyNames();
         Map<Endpoint, Tally> totals = new HashMap<>();
         Map<ProxyTarget, Sample> samples = new HashMap<>();
         readings.forEach((index, reading) -> {
-            Endpoint endpoint = Objects.requireNonNull(numbers.targets().get(index));
+            Endpoint endpoint = Objects.requireNonNull(targets.get(index));
             totals.put(endpoint, reading.total());
             Reading before = previous.getOrDefault(index, reading);
             reading.byProxy().forEach((proxy, after) -> {
@@ -191,23 +173,23 @@ final class PeriodicCounts {
                 0);
     }
 
-    private Map<ProxyTarget, Long> remaining(State state, Numbers numbers) {
-        Map<Integer, Long> former = countsOfFormerProxies(numbers);
+    private Map<ProxyTarget, Long> remaining(State state, Ids ids) {
+        Map<Integer, Long> former = countsOfFormerProxies(ids);
         Map<ProxyTarget, Long> remaining = new HashMap<>();
         state.conditions().drains().forEach((target, drain) -> {
-            Integer proxy = numbers.proxies().get(target.proxy());
+            Integer proxy = ids.proxies().get(target.proxy());
             if (isCounted(drain) && proxy != null) {
-                remaining.put(target, connections(proxy, indices(target.endpoint(), numbers), former));
+                remaining.put(target, connections(proxy, target.endpoint(), ids, former));
             }
         });
         return remaining;
     }
 
     private static boolean wantsCircuits(State state) {
+        Predicate<Proxy> hasBreaker =
+                proxy -> proxy.circuitBreaker(state.settings()).enabled();
         return !state.conditions().circuits().isEmpty()
-                || state.proxies().stream()
-                        .anyMatch(
-                                proxy -> proxy.circuitBreaker(state.settings()).enabled());
+                || state.proxies().stream().anyMatch(hasBreaker);
     }
 
     private static boolean wantsDrains(State state) {

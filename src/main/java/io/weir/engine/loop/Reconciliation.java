@@ -13,11 +13,13 @@ import io.weir.engine.loop.Mailbox.PendingCommand;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,8 +73,11 @@ final class Reconciliation {
 
     /** Returns when the next timer is due: either a retry, or a read of the data path's counters. */
     long nextAt() {
-        long retryAt = Math.min(installer.retryAt(), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
-        return Math.min(retryAt, countsAt);
+        return Math.min(retryAt(), countsAt);
+    }
+
+    private long retryAt() {
+        return Math.min(installer.retryAt(), backoff.failures() > 0 ? backoff.retryAt() : Long.MAX_VALUE);
     }
 
     /** Handles queued events and due timers. Returns the number of events. */
@@ -88,11 +93,11 @@ final class Reconciliation {
                 sendToPeers();
                 fold(late, now);
             }
-            turn(commands, count(now) || !facts.isEmpty(), now);
+            reconcileIfDue(commands, count(now) || !facts.isEmpty(), now);
         } catch (RuntimeException broken) {
             LOG.error("internal error in the engine; continuing", broken);
             failed(String.valueOf(broken), now);
-            commands.forEach(command -> command.answer().completeExceptionally(broken));
+            commands.forEach(command -> command.fail(broken));
             publishAfter(broken);
         }
         sendToPeers();
@@ -117,20 +122,29 @@ final class Reconciliation {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
             if (fact instanceof Event.ExternalFact) {
-                state = StateFold.fold(state, counts.withConnections(fact, state, plan), now);
+                state = StateFold.fold(state, withConnections(fact, state), now);
             }
         }
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
-                state = StateFold.fold(state, fact, now);
-                peerUpdates.folded(fact);
+                foldLocal(fact, now);
                 networkChanged |= fact instanceof Event.NetworkChanged;
                 if (fact instanceof Event.ReplicasStored stored) {
                     replicas = stored.after(replicas);
                 }
             }
         }
+    }
+
+    private void foldLocal(Event event, long now) {
+        state = StateFold.fold(state, event, now);
+        peerUpdates.folded(event);
+    }
+
+    private Event withConnections(Event event, State before) {
+        return plan.map(last -> counts.withConnections(event, before, last.ids()))
+                .orElse(event);
     }
 
     private void sendToPeers() {
@@ -159,9 +173,7 @@ final class Reconciliation {
         boolean isDue = countsAt <= now;
         try {
             if (isDue) {
-                Optional<Event.Counted> counted = counts.due(state, plan, now);
-                state = counted.map(event -> StateFold.fold(state, event, now)).orElse(state);
-                counted.ifPresent(peerUpdates::folded);
+                plan.flatMap(last -> counts.due(state, last, now)).ifPresent(counted -> foldLocal(counted, now));
             }
         } catch (DataplaneException unreadable) {
             publisher.logError(String.valueOf(unreadable.getMessage()));
@@ -169,13 +181,12 @@ final class Reconciliation {
         return isDue;
     }
 
-    private void turn(List<PendingCommand> commands, boolean factsChanged, long now) {
+    private void reconcileIfDue(List<PendingCommand> commands, boolean factsChanged, long now) {
         Set<Integer> idle =
                 plan.map(last -> retirementChecks.idleTargets(last, state, now)).orElse(Set.of());
-        boolean due = (backoff.failures() > 0 && backoff.allows(now)) || installer.retryAt() <= now;
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
-        if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
+        if (isReady() && (factsChanged || retryAt() <= now || retires || !commands.isEmpty() || !idle.isEmpty())) {
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, idle, now);
                 idle = Set.of(); // the batch may have put an idle target back into use
@@ -185,31 +196,35 @@ final class Reconciliation {
 
     private void reconcile(List<PendingCommand> commands, Set<Integer> idle, long now) {
         State before = state;
+        // A failed batch is rolled back only if it replaces an existing configuration.
+        boolean mustRollBack = before.isComplete() && commands.stream().anyMatch(PendingCommand::isReplace);
         try {
             Installed installed = installed(idle, now);
             publisher.clearError();
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
-            List<String> commandErrors = commandErrors(hookErrors);
-            if (accepted.isEmpty() || commandErrors.isEmpty()) { // otherwise a caller gets the error
+            Optional<DataplaneException> failure = commandFailure(hookErrors);
+            if (accepted.isEmpty() || failure.isEmpty()) { // otherwise a caller gets the error
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
-            if (!commandErrors.isEmpty() && mustRollBack(commands, before)) {
-                throw new DataplaneException(String.join("; ", commandErrors), 0);
+            if (failure.isPresent() && mustRollBack) {
+                throw failure.get();
             }
-            sendToPeers(); // before answer(), so that the change is already shared when the command returns
+            sendToPeers(); // first, so that the change is already shared when the command returns
             publish();
-            answer(accepted, commandErrors);
+            for (PendingCommand command : accepted) {
+                failure.ifPresentOrElse(command::fail, () -> command.answer().complete(publisher.latest()));
+            }
         } catch (DataplaneException refused) {
             failed(String.valueOf(refused.getMessage()), now);
-            if (mustRollBack(commands, before)) {
+            if (mustRollBack) {
                 rollBack(before, now);
             }
             publish();
             // This has no effect on commands that accept() has already refused: a future completes only once.
-            commands.forEach(command -> command.answer().completeExceptionally(refused));
+            commands.forEach(command -> command.fail(refused));
         } catch (RuntimeException broken) {
-            if (mustRollBack(commands, before)) {
+            if (mustRollBack) {
                 rollBack(before, now);
             }
             throw broken;
@@ -217,12 +232,8 @@ final class Reconciliation {
     }
 
     private Installed installed(Set<Integer> idle, long now) {
-        return new Installed(
-                installer.installed(),
-                idle,
-                replicas.targets(),
-                () -> retirementChecks.oldestFlows(now),
-                retirementChecks.isDue(now));
+        Supplier<Map<Integer, Duration>> oldest = () -> retirementChecks.oldestFlows(now);
+        return new Installed(installer.installed(), idle, replicas.targets(), oldest, retirementChecks.isDue(now));
     }
 
     /** Writes the planned changes to the kernel. Returns new attach and detach errors, by interface name. */
@@ -232,11 +243,6 @@ final class Reconciliation {
         backoff = Backoff.NONE;
         hookErrors.values().forEach(publisher::countError);
         return hookErrors;
-    }
-
-    /** A failed batch of commands must be rolled back if one of the commands replaces an existing configuration. */
-    private static boolean mustRollBack(List<PendingCommand> commands, State before) {
-        return before.isComplete() && commands.stream().anyMatch(command -> command.event() instanceof Event.Replace);
     }
 
     /** Restores the previous state. Writes that fail here are retried later. */
@@ -257,13 +263,13 @@ final class Reconciliation {
         List<PendingCommand> folded = new ArrayList<>();
         for (PendingCommand command : commands) {
             try {
-                State changed = StateFold.fold(next, counts.withConnections(command.event(), next, plan), now);
-                installer.requireServable(next.desired(), changed.desired());
+                State changed = StateFold.fold(next, withConnections(command.event(), next), now);
+                installer.requireServable(next, changed);
                 next = changed;
                 folded.add(command);
             } catch (RuntimeException refused) {
                 publisher.countRefusal();
-                command.answer().completeExceptionally(refused);
+                command.fail(refused);
             }
         }
         try {
@@ -275,7 +281,7 @@ final class Reconciliation {
                 return folded;
             }
             if (folded.size() == 1) {
-                folded.getFirst().answer().completeExceptionally(refused);
+                folded.getFirst().fail(refused);
                 return accept(List.of(), installed, now);
             }
             List<PendingCommand> accepted = new ArrayList<>();
@@ -305,21 +311,12 @@ final class Reconciliation {
      * Returns the attach errors that make a command fail. An interface that Weir chose only to receive the targets'
      * replies is optional, because Weir can translate the replies at egress instead.
      */
-    private List<String> commandErrors(Map<String, String> hookErrors) {
+    private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()
                 .filter(error -> !plan.orElseThrow().hooks().isOnlyForReplies(state, error.getKey()))
                 .map(Map.Entry::getValue)
-                .toList();
-    }
-
-    private void answer(List<PendingCommand> accepted, List<String> hookErrors) {
-        for (PendingCommand command : accepted) {
-            if (hookErrors.isEmpty()) {
-                command.answer().complete(publisher.latest());
-            } else {
-                command.answer().completeExceptionally(new DataplaneException(String.join("; ", hookErrors), 0));
-            }
-        }
+                .reduce((first, second) -> first + "; " + second)
+                .map(message -> new DataplaneException(message, 0));
     }
 
     private void failed(String message, long now) {

@@ -27,18 +27,16 @@ final class SnapshotPublisher {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotPublisher.class);
 
-    private final Feed<Notice> notices;
-    private final Feed<List<RouteChange>> routes;
-    private final Downtimes downtimes;
+    final Feed<Notice> notices = new Feed<>();
+    final Feed<List<RouteChange>> routes = new Feed<>();
+    final Downtimes downtimes;
     private volatile Snapshot latest = Snapshot.NONE;
     private volatile State latestState = State.UNKNOWN;
     private long errors;
     private long refusals;
     private Optional<String> lastError = Optional.empty();
 
-    SnapshotPublisher(Feed<Notice> notices, Feed<List<RouteChange>> routes, Downtimes downtimes) {
-        this.notices = notices;
-        this.routes = routes;
+    SnapshotPublisher(Downtimes downtimes) {
         this.downtimes = downtimes;
     }
 

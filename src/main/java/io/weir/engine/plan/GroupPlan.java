@@ -4,7 +4,6 @@ import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.Listing;
 import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
-import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.plan.Ids.Member;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Endpoint;
@@ -134,7 +133,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     private static List<Server> servers(Target entry, Observed observed) {
         List<Listing.Member> members = observed.listing(entry.destination()).members();
         return members.isEmpty()
-                ? List.of(new Server(entry, TargetEndpoints.endpoints(entry, observed), 0))
+                ? List.of(new Server(entry, observed.endpoints(entry), 0))
                 : members.stream()
                         .map(member -> new Server(member.asTarget(entry), List.of(member.endpoint()), member.tier()))
                         .toList();

@@ -4,7 +4,6 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Observed;
 import io.weir.engine.facts.State;
-import io.weir.engine.facts.TargetEndpoints;
 import io.weir.engine.image.Image;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
@@ -66,8 +65,7 @@ public final class TrialPlan {
     private static Map<String, Event.Link> links(Desired desired) {
         Map<String, Event.Link> links = new HashMap<>(Map.of("*", new Event.Link(1, Set.of(Cidr.of(standIn(0))))));
         for (Proxy proxy : desired.proxies()) {
-            Stream<String> zones =
-                    TargetEndpoints.endpoints(proxy, Observed.NOTHING).flatMap(target -> target.zone().stream());
+            Stream<String> zones = Observed.NOTHING.endpoints(proxy).flatMap(target -> target.zone().stream());
             Stream.concat(proxy.withLoopback(proxy.listen().interfaces()).stream(), zones)
                     .forEach(name -> links.putIfAbsent(name, new Event.Link(links.size() + 1)));
         }

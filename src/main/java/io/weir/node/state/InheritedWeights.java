@@ -2,7 +2,7 @@ package io.weir.node.state;
 
 import io.weir.engine.HealthStatus;
 import io.weir.engine.facts.Observed;
-import io.weir.engine.facts.TargetEndpoints;
+import io.weir.engine.facts.State;
 import io.weir.engine.image.Image;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -48,12 +48,9 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
 
     private static final Logger LOG = LoggerFactory.getLogger(InheritedWeights.class);
 
-    /**
-     * Infers health results and drains from the installed Maglev tables, and adds them to {@code state}.
-     *
-     * @param checked the names of the proxies that have health checks
-     */
-    void explain(Set<String> checked, Function<String, List<IpAddress>> addresses) {
+    /** Infers health results and drains from the installed Maglev tables, and adds them to {@code state}. */
+    void explain(Function<String, List<IpAddress>> addresses) {
+        Set<String> checked = State.checkedProxies(desired);
         CompletableFuture<CheckResult> unchecked =
                 CompletableFuture.completedFuture(new CheckResult.Passed(Duration.ZERO, "not checked"));
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
@@ -102,7 +99,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
             }
             HealthCheck defaults = proxy.healthDefaults(desired.settings());
             proxy.groups().flatMap(InheritedWeights::primaries).forEach(target -> {
-                for (Endpoint endpoint : TargetEndpoints.endpoints(target, names)) {
+                for (Endpoint endpoint : names.endpoints(target)) {
                     ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                     if (served.get().contains(endpoint)) {
                         state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));

@@ -9,7 +9,6 @@ import io.weir.linux.KernelFile;
 import io.weir.model.Desired;
 import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
-import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StateDirectory;
@@ -24,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,9 +52,8 @@ public final class StateStore implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
     private volatile boolean isStarted;
-    private Optional<Observed> observed = Optional.empty();
-
-    private record Observed(State source, StoredState stored) {}
+    private State observedState = State.UNKNOWN;
+    private StoredState observed = StoredState.empty();
 
     /**
      * @param configuration the path of the node's configuration file, if there is one
@@ -114,12 +111,8 @@ public final class StateStore implements AutoCloseable {
         if (observations.wasUnreadable()) {
             LOG.warn("{} cannot be read: all targets are checked again", observations.file.path());
         }
-        Set<String> checked = desired.proxies().stream()
-                .filter(proxy -> proxy.isChecked(desired.settings()))
-                .map(Proxy::name)
-                .collect(Collectors.toSet());
-        inherited.ifPresent(
-                image -> new InheritedWeights(image, desired, state, engine.now()).explain(checked, addresses));
+        Set<String> checked = State.checkedProxies(desired);
+        inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
         // Unless this process took over a running data path, each healthy target must pass a new check first.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
@@ -169,16 +162,13 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
+        if (state != observedState) { // cached, because the result covers all targets and is needed every second
+            observed = StoredState.observations(state);
+            observedState = state;
+        }
         // Write the observations last. Just after an upgrade, their old file can be the only record of the drains. If
         // that file were overwritten first, a crash between the two writes would lose the drains.
-        observations.write(observationsOf(state));
-    }
-
-    /** Caches the result, because it covers all targets and is needed every second. */
-    private StoredState observationsOf(State state) {
-        observed = observed.filter(last -> last.source() == state)
-                .or(() -> Optional.of(new Observed(state, StoredState.observations(state))));
-        return observed.orElseThrow().stored();
+        observations.write(observed);
     }
 
     /** Writes the current state, waiting at most {@link #FLUSH_TIMEOUT}. {@link #trouble} reports failures. */
