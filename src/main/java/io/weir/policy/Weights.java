@@ -179,7 +179,6 @@ public final class Weights {
                 : 0;
     }
 
-    /** Returns a target's share when no target of the group is sound. */
     private static double lastResortShare(Candidate candidate, boolean rejects) {
         return isUnusable(candidate, rejects) ? 0 : candidate.configured();
     }

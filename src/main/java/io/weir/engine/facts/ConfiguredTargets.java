@@ -107,7 +107,6 @@ final class ConfiguredTargets {
         return groups;
     }
 
-    /** Removes the endpoints of the proxy's targets from {@code endpoints}. */
     private static void removeTargets(Proxy proxy, Set<Endpoint> endpoints, Observed observed) {
         removeTargets(proxy.defaultGroup(), endpoints, observed);
         for (int i = 0; i < proxy.sourceRoutes().size() && !endpoints.isEmpty(); i++) {

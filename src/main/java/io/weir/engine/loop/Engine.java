@@ -17,7 +17,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.model.Subscription;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
@@ -31,7 +30,6 @@ import java.util.function.LongSupplier;
  */
 public final class Engine implements AutoCloseable {
 
-    /** The longest time that the engine's thread sleeps between two iterations. */
     private static final long MAX_WAIT_MS = 1_000;
 
     private final LongSupplier clock;
@@ -43,7 +41,8 @@ public final class Engine implements AutoCloseable {
 
     private volatile boolean closed;
     private volatile long lastTurn;
-    private Optional<Thread> thread = Optional.empty();
+    private final Thread thread =
+            Thread.ofPlatform().name("weir-engine").daemon().unstarted(() -> Interrupts.await(this::run));
 
     /** The clock must be monotonic and count milliseconds. */
     public Engine(
@@ -128,9 +127,8 @@ public final class Engine implements AutoCloseable {
 
     /** Runs the loop in a thread of its own until {@link #close}. */
     public synchronized Engine start() {
-        if (thread.isEmpty() && !closed) {
-            thread = Optional.of(
-                    Thread.ofPlatform().name("weir-engine").daemon().start(() -> Interrupts.await(this::run)));
+        if (thread.getState() == Thread.State.NEW && !closed) {
+            thread.start();
         }
         return this;
     }
@@ -162,10 +160,8 @@ public final class Engine implements AutoCloseable {
         closed = true;
         publisher.wake();
         mailbox.close();
-        Optional<Thread> running;
-        synchronized (this) {
-            running = thread;
+        if (thread != Thread.currentThread()) {
+            Interrupts.await(thread::join);
         }
-        running.filter(loop -> loop != Thread.currentThread()).ifPresent(loop -> Interrupts.await(loop::join));
     }
 }

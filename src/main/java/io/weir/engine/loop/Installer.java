@@ -123,7 +123,6 @@ final class Installer {
         return writes;
     }
 
-    /** Attaches the data path to an interface or detaches it. Returns whether that succeeded. */
     private boolean tryHook(Write write, String name, long now, Map<String, String> newFailures) {
         HookFailure last = hookFailures.get(name);
         Backoff backoff = last != null && last.write().equals(write) ? last.backoff() : Backoff.NONE;

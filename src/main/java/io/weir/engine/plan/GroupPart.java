@@ -11,7 +11,7 @@ import java.util.Map;
  * of its targets changes. Instances are compared by identity.
  *
  * @param persistent whether the target is chosen by the client's address alone
- * @param served whether a listener or route uses the group. An unused group has no Maglev tables in {@code kind}'s Maglev tables; empty while no listener uses the group
+ * @param served whether a listener or route uses the group. An unused group has no Maglev tables in {@code kind}
  */
 record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
 

@@ -49,9 +49,8 @@ public final class TrialPlan {
     }
 
     private static Optional<String> shortage(Desired desired, Map<String, List<IpAddress>> names) {
-        State state = State.UNKNOWN
-                .with(Observed.NOTHING.withLinks(links(desired)).withNames(names))
-                .with(desired);
+        Observed observed = Observed.NOTHING.withLinks(links(desired)).withNames(names);
+        State state = State.UNKNOWN.with(observed).with(desired);
         Image empty = Image.empty(new Image.Parameters(desired.settings().timeouts(), false, false, 0));
         try {
             Installed nothing = new Installed(empty, Set.of(), Set.of(), Map::of, false);

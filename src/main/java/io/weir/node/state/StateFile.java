@@ -148,7 +148,6 @@ final class StateFile {
         }
     }
 
-    /** Clears the last write error. Call this when there is nothing to store and no file exists. */
     void clearFailure() {
         failure = Optional.empty();
     }
