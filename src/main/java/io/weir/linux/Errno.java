@@ -21,7 +21,6 @@ public record Errno(int number, String name, Category category, String advice) {
     public static final int EPERM = 1;
     public static final int ENOENT = 2;
     public static final int ESRCH = 3;
-    public static final int EINTR = 4;
     public static final int EAGAIN = 11;
     public static final int ENOMEM = 12;
     public static final int EBUSY = 16;
@@ -40,7 +39,7 @@ public record Errno(int number, String name, Category category, String advice) {
     private static final Map<Integer, Errno> KNOWN = Map.ofEntries(
             known(EPERM, "EPERM", Category.NOT_PERMITTED, ""), // PermissionAdvice supplies the advice
             known(ENOENT, "ENOENT", Category.NOT_FOUND, ""),
-            known(EINTR, "EINTR", Category.OTHER, ""),
+            known(4, "EINTR", Category.OTHER, ""),
             known(7, "E2BIG", Category.FULL, "the map is full, or the program too large for the verifier"),
             known(9, "EBADF", Category.INVALID, ""),
             known(EAGAIN, "EAGAIN", Category.BUSY, ""),

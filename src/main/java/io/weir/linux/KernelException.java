@@ -65,10 +65,7 @@ public final class KernelException extends RuntimeException {
         if (errno != 0) {
             Errno known = Errno.of(errno);
             String advice = advice(known, log);
-            text.append(": ").append(known.name());
-            if (!advice.isEmpty()) {
-                text.append(" (").append(advice).append(')');
-            }
+            text.append(": ").append(known.name()).append(advice.isEmpty() ? "" : " (" + advice + ")");
         }
         String[] lines = log.strip().split("\n");
         for (int i = Math.max(0, lines.length - LINES_IN_MESSAGE); i < lines.length; i++) {

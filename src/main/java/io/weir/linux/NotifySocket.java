@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Sends sd_notify(3) messages to systemd. It uses libc, because Java does not support Unix datagram sockets. */
+/**
+ * Sends sd_notify(3) messages to systemd. It uses libc, because Java does not support Unix datagram sockets. Sending
+ * throws a {@link KernelException} if there is no receiver.
+ */
 public final class NotifySocket {
 
     private static final int AF_UNIX = 1;

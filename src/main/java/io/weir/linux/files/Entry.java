@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.ToIntFunction;
 
 /** The attributes of a directory entry, as from lstat(2). A symlink is not followed. */
 record Entry(Path path, int mode, int user, int group, int hardLinks) {
@@ -28,16 +27,15 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
         try {
             Map<String, Object> found =
                     Files.readAttributes(path, "unix:mode,uid,gid,nlink", LinkOption.NOFOLLOW_LINKS);
-            ToIntFunction<String> number = name -> (Integer) Objects.requireNonNull(found.get(name));
             return Optional.of(new Entry(
-                    path,
-                    number.applyAsInt("mode"),
-                    number.applyAsInt("uid"),
-                    number.applyAsInt("gid"),
-                    number.applyAsInt("nlink")));
+                    path, number(found, "mode"), number(found, "uid"), number(found, "gid"), number(found, "nlink")));
         } catch (NoSuchFileException missing) {
             return Optional.empty();
         }
+    }
+
+    private static int number(Map<String, Object> attributes, String name) {
+        return (Integer) Objects.requireNonNull(attributes.get(name));
     }
 
     boolean isDirectory() {

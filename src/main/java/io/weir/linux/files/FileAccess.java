@@ -28,8 +28,8 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             List<Entry> folders = folders(real);
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             // Symlinks can make the given path differ from the real path, so check the parents of both.
-            Optional<Path> changeable = replaceable(
-                            folders(file.toAbsolutePath().normalize()))
+            Path given = file.toAbsolutePath().normalize();
+            Optional<Path> changeable = replaceable(folders(given))
                     .or(() -> replaceable(folders))
                     .or(() -> isReached && entry.othersWrite() ? Optional.of(real) : Optional.empty());
             return new FileAccess(isReached && entry.othersRead(), changeable);

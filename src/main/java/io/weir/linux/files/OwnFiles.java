@@ -4,7 +4,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -193,10 +193,7 @@ public final class OwnFiles {
     private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
         Files.deleteIfExists(file); // a killed process may have left the file behind
         try (FileChannel channel = createNew(file, permissions)) {
-            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
+            Channels.newOutputStream(channel).write(text.getBytes(StandardCharsets.UTF_8));
             if (!file.startsWith(RUN)) { // /run is cleared at boot, so its files need no fsync
                 channel.force(true);
             }
@@ -264,15 +261,13 @@ public final class OwnFiles {
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
         Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
-        boolean isOurs = Entry.of(directory)
-                .filter(entry -> isOwn(entry) && !entry.isSticky())
-                .isPresent();
-        if (isOurs && !Files.getPosixFilePermissions(directory).equals(wanted)) {
+        Optional<Entry> own = Entry.of(directory).filter(entry -> isOwn(entry) && !entry.isSticky());
+        if (own.isPresent() && !Files.getPosixFilePermissions(directory).equals(wanted)) {
             Files.setPosixFilePermissions(directory, wanted);
         }
     }
 
-    /** Removes group and world write permission, as a umask of 0 leaves it, from a directory that this user owns. */
+    /** Removes group and world write permission from a directory that this user owns. A umask of 0 grants both. */
     public static void close(Path path) throws IOException {
         revokeWriteAccess(Entry.of(resolveParent(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }

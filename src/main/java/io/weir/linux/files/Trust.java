@@ -68,7 +68,10 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
                 .isPresent();
     }
 
-    /** Whether the process belongs to a trusted user or to Weir's service user. False if it has exited. */
+    /**
+     * Whether the process belongs to a trusted user or to Weir's service user; false if it has exited. A process's name
+     * would prove nothing, because any user can choose it.
+     */
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

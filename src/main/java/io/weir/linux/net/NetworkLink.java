@@ -39,16 +39,16 @@ public record NetworkLink(
     /** The size of struct ifinfomsg. */
     private static final int LINK = 16;
 
-    private static final int IFF_UP = 1;
+    static final int IFF_UP = 1;
     private static final int IFF_RUNNING = 1 << 6;
 
     private static final int IFLA_ADDRESS = 1;
-    private static final int IFLA_IFNAME = 3;
-    private static final int IFLA_MTU = 4;
+    static final int IFLA_IFNAME = 3;
+    static final int IFLA_MTU = 4;
     private static final int IFLA_LINK = 5;
     private static final int IFLA_MASTER = 10;
-    private static final int IFLA_LINKINFO = 18;
-    private static final int IFLA_INFO_KIND = 1;
+    static final int IFLA_LINKINFO = 18;
+    static final int IFLA_INFO_KIND = 1;
     private static final int IFLA_INFO_SLAVE_KIND = 4;
     private static final int IFLA_INFO_SLAVE_DATA = 5;
     private static final int IFLA_BOND_SLAVE_STATE = 1;
@@ -59,12 +59,9 @@ public record NetworkLink(
     private static final int RTEXT_FILTER_SKIP_STATS = 8;
 
     public static List<NetworkLink> all() {
-        byte[] body = new NetlinkBody()
-                .numbers(0, 0, 0, 0)
-                .put(IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS)
-                .bytes();
+        NetlinkBody body = new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            return socket.list("interfaces", RTM_GETLINK, body).stream()
+            return socket.list("interfaces", RTM_GETLINK, body.bytes()).stream()
                     .map(NetworkLink::of)
                     .toList();
         }

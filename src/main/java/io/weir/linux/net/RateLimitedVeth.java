@@ -1,5 +1,10 @@
 package io.weir.linux.net;
 
+import static io.weir.linux.net.NetworkLink.IFF_UP;
+import static io.weir.linux.net.NetworkLink.IFLA_IFNAME;
+import static io.weir.linux.net.NetworkLink.IFLA_INFO_KIND;
+import static io.weir.linux.net.NetworkLink.IFLA_LINKINFO;
+import static io.weir.linux.net.NetworkLink.IFLA_MTU;
 import static io.weir.linux.net.NetworkLink.MAX_MTU;
 
 import io.weir.linux.Errno;
@@ -20,11 +25,6 @@ public record RateLimitedVeth(int first, int second) {
     private static final int RTM_DELLINK = 17;
     private static final int RTM_NEWQDISC = 36;
 
-    private static final int IFF_UP = 1;
-    private static final int IFLA_IFNAME = 3;
-    private static final int IFLA_MTU = 4;
-    private static final int IFLA_LINKINFO = 18;
-    private static final int IFLA_INFO_KIND = 1;
     private static final int IFLA_INFO_DATA = 2;
     private static final int IFLA_AF_SPEC = 26;
     private static final int VETH_INFO_PEER = 1;

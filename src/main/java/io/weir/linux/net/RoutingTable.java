@@ -78,9 +78,8 @@ public final class RoutingTable implements AutoCloseable {
         NetlinkBody body = new NetlinkBody()
                 .numbers(Libc.family(address) | prefixLength << 8, 0, 0)
                 .put(RTA_DST, address);
-        return socket
-                .get("a route", RTM_GETROUTE, interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex))
-                .stream()
+        NetlinkBody request = interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex);
+        return socket.get("a route", RTM_GETROUTE, request).stream()
                 .filter(message ->
                         message.type() == RTM_NEWROUTE && message.body().get(TYPE) == type)
                 .map(message -> message.attributes(ROUTE));

@@ -46,15 +46,14 @@ public final class Announcements {
      * that another program has removed are added again.
      */
     void set(int table, List<Cidr> prefixes) {
-        Set<Route> wanted = new HashSet<>();
+        Set<Cidr> wanted = new HashSet<>(prefixes);
         for (Cidr prefix : prefixes) {
             routes.add(table, prefix.address().bytes(), prefix.prefixLength());
-            wanted.add(new Route(table, prefix));
             present.add(new Route(table, prefix));
         }
         for (Route route : List.copyOf(present).reversed()) {
-            if (!wanted.contains(route)) {
-                Cidr prefix = route.prefix();
+            Cidr prefix = route.prefix();
+            if (route.table() != table || !wanted.contains(prefix)) {
                 routes.remove(route.table(), prefix.address().bytes(), prefix.prefixLength());
                 present.remove(route);
             }

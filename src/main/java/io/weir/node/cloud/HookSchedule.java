@@ -60,7 +60,10 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** Returns the hook's error. A negative {@code status} is not an error until {@code take} has been called. */
+    /**
+     * Returns the hook's error. A failed {@code status} is no error before the first {@code take}, because until then
+     * the addresses may well be routed elsewhere.
+     */
     Optional<String> failure() {
         return failure;
     }
@@ -93,7 +96,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records a call without an exit code. Such a {@code status} is always an error, as the routing stays unknown. */
+    /** Records a call that gave no exit code. For {@code status} this is always an error: the routing is unknown. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");
