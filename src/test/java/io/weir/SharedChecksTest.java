@@ -118,7 +118,7 @@ class SharedChecksTest {
     }
 
     private static CompletableFuture<NameResolver.Answer> noName(String host) {
-        NameResolver.Result nothing = new NameResolver.Result.Nothing("no such name");
+        NameResolver.Result nothing = NameResolver.Result.nothing("no such name");
         return CompletableFuture.completedFuture(new NameResolver.Answer(nothing, nothing));
     }
 

@@ -53,7 +53,7 @@ final class CheckConnection implements AutoCloseable {
 
     private final Tls tls;
     private final DsrCheckRouter dsrRouter;
-    private final Duration timeout;
+    private final Probe probe;
     private final long start = System.nanoTime();
     private final Future<?> deadline;
     private volatile Optional<DatagramSocket> datagrams = Optional.empty();
@@ -62,11 +62,11 @@ final class CheckConnection implements AutoCloseable {
     private Phase phase = Phase.CONNECT;
     private Optional<InetSocketAddress> destination = Optional.empty();
 
-    CheckConnection(Duration timeout, ScheduledExecutorService deadlines, Tls tls, DsrCheckRouter dsrRouter) {
+    CheckConnection(Probe probe, ScheduledExecutorService deadlines, Tls tls, DsrCheckRouter dsrRouter) {
         this.tls = tls;
         this.dsrRouter = dsrRouter;
-        this.timeout = timeout;
-        this.deadline = deadlines.schedule(this::expire, timeout.toNanos(), TimeUnit.NANOSECONDS);
+        this.probe = probe;
+        this.deadline = deadlines.schedule(this::expire, probe.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void expire() {
@@ -81,7 +81,7 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /** Connects to the target. Depending on {@code probe}, goes through the VIP, sends a PROXY header or uses TLS. */
-    Socket stream(Probe probe) throws IOException {
+    Socket stream() throws IOException {
         ClientPath path = probe.clientPath();
         if (path.detour().orElse(null) instanceof ClientPath.Detour(var listen, var directReturn)) {
             socket.bind(new InetSocketAddress(0));
@@ -110,14 +110,14 @@ final class CheckConnection implements AutoCloseable {
      * <p>On an overloaded host, the ACK can leave before the socket is closed. The target's application then sees a
      * reset connection.
      */
-    void halfOpen(Probe probe) throws IOException {
+    void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
         socket.setSoLinger(true, 0);
-        stream(probe);
+        stream();
     }
 
-    SendExpect dialogue(Probe probe) throws IOException {
-        Socket stream = stream(probe);
+    SendExpect dialogue() throws IOException {
+        Socket stream = stream();
         return dialogue(stream.getInputStream(), stream.getOutputStream());
     }
 
@@ -126,7 +126,7 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /** Opens a UDP socket to the target's own address. The VIP is not used, even in direct server return. */
-    SendExpect datagrams(Probe probe) throws IOException {
+    SendExpect datagrams() throws IOException {
         DatagramSocket udp = new DatagramSocket();
         datagrams = Optional.of(udp);
         if (socket.isClosed()) { // the check timed out before the UDP socket was created
@@ -191,8 +191,9 @@ final class CheckConnection implements AutoCloseable {
         if (abandoned) {
             return Check.CANCELLED;
         }
+        long timeoutMs = probe.check().timeout().toMillis();
         CheckResult result = expired && !(failure instanceof SendExpect.UnexpectedException)
-                ? failed(CheckError.TIMEOUT, phase.timeoutMessage + " within " + timeout.toMillis() + " ms")
+                ? failed(CheckError.TIMEOUT, phase.timeoutMessage + " within " + timeoutMs + " ms")
                 : FailureClassifier.classify(failure, phase, elapsed());
         boolean hasNoContact = phase == Phase.CONNECT || phase == Phase.DATAGRAM;
         return result instanceof CheckResult.Failed failed && hasNoContact && destination.isPresent()

@@ -3,8 +3,6 @@ package io.weir.probe;
 
 import io.weir.model.DirectReturn;
 import io.weir.model.Listen;
-import io.weir.model.Proxy;
-import io.weir.model.ProxyOption;
 import io.weir.model.ProxyProtocol;
 import java.util.Optional;
 
@@ -17,8 +15,6 @@ import java.util.Optional;
  */
 record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
 
-    static final ClientPath PLAIN = new ClientPath(Optional.empty(), Optional.empty(), "");
-
     record Detour(Listen listen, DirectReturn directReturn) {
 
         /** The error message for a target that answers at its own address, but not at the VIP. */
@@ -28,14 +24,5 @@ record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, Strin
                     + (directReturn.isTunnel() ? " or the tunnel" : "")
                     + ", or does not listen on it; see weir backend";
         }
-    }
-
-    static ClientPath of(Proxy proxy) {
-        return new ClientPath(
-                proxy.option(ProxyOption.PROXY_PROTOCOL),
-                proxy.directReturn()
-                        .filter(_ -> proxy.listen().address().isPresent())
-                        .map(directReturn -> new Detour(proxy.listen(), directReturn)),
-                proxy.name());
     }
 }

@@ -74,14 +74,11 @@ final class DnsCacheFile {
         List<String> lines = names.entrySet().stream()
                 .filter(name -> !name.getValue().isEmpty())
                 .limit(MAX_NAMES)
-                .map(name -> line(name.getKey(), name.getValue()))
+                .map(name -> name.getValue().stream()
+                        .limit(MAX_ADDRESSES)
+                        .map(IpAddress::toString)
+                        .collect(Collectors.joining(" ", name.getKey() + " ", "")))
                 .toList();
         file.tryWrite(lines, "the resolved addresses of host names are not saved for a restart");
-    }
-
-    private static String line(String host, List<IpAddress> addresses) {
-        return Stream.concat(
-                        Stream.of(host), addresses.stream().limit(MAX_ADDRESSES).map(IpAddress::toString))
-                .collect(Collectors.joining(" "));
     }
 }

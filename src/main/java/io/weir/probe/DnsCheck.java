@@ -34,7 +34,7 @@ record DnsCheck() implements Check {
                 .collect(Collectors.joining());
         int type = name.isPresent() ? TYPE_A : TYPE_NS;
         String question = labels + '\0' + SendExpect.bigEndian(type, 2) + SendExpect.bigEndian(CLASS_IN, 2);
-        SendExpect dialogue = connection.datagrams(probe).send(id + RECURSIVE_QUERY + question);
+        SendExpect dialogue = connection.datagrams().send(id + RECURSIVE_QUERY + question);
         Pattern response = Pattern.compile("(?s)^" + Pattern.quote(id) + "[\\x80-\\xff](.)");
         int code = dialogue.expect(response).group(1).charAt(0) & 0xf;
         String message = "DNS " + (code < CODES.size() ? CODES.get(code) : "error " + code);

@@ -82,23 +82,19 @@ public final class DnsResolver implements NameResolver {
         try {
             name = Name.fromString(host);
         } catch (TextParseException invalid) {
-            Result nothing = new Result.Nothing("'" + host + "' is not a valid host name");
+            Result nothing = Result.nothing("'" + host + "' is not a valid host name");
             return CompletableFuture.completedFuture(new Answer(nothing, nothing));
         }
         // As in the C library, a match in the hosts file prevents DNS queries for both address families.
         List<IpAddress> listed = hosts.addresses(host);
         if (!listed.isEmpty()) {
-            Answer answer = new Answer(fromHostsFile(listed, Family.V4), fromHostsFile(listed, Family.V6), true);
-            return CompletableFuture.completedFuture(answer);
+            String error = "the hosts file has no such address";
+            Result v4 = NameResolver.of(NamedAddresses.only(Family.V4, listed), error);
+            Result v6 = NameResolver.of(NamedAddresses.only(Family.V6, listed), error);
+            return CompletableFuture.completedFuture(new Answer(v4, v6, true));
         }
         LookupSession current = session();
         return query(current, name, Type.A).thenCombine(query(current, name, Type.AAAA), Answer::new);
-    }
-
-    private static Result fromHostsFile(List<IpAddress> addresses, Family family) {
-        return NameResolver.of(
-                addresses.stream().filter(address -> address.family() == family).toList(),
-                "the hosts file has no such address");
     }
 
     private synchronized LookupSession session() {
@@ -131,7 +127,7 @@ public final class DnsResolver implements NameResolver {
                 .resolver(servers)
                 .searchPath(config.searchPath())
                 .ndots(config.ndots())
-                .executor(task -> Thread.ofVirtual().start(task))
+                .executor(Thread::startVirtualThread)
                 .build();
     }
 
@@ -169,7 +165,7 @@ public final class DnsResolver implements NameResolver {
                 .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((result, failure) -> failure == null
                         ? services(result.getRecords(), Objects.requireNonNull(last.get()))
-                        : new ServiceAnswer.Failed(classify(failure, Type.SRV).why()))
+                        : new ServiceAnswer.Failed(classify(failure, Type.SRV).error()))
                 .thenCompose(answer ->
                         byTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
                                 ? CompletableFuture.completedFuture(answer)
@@ -189,13 +185,10 @@ public final class DnsResolver implements NameResolver {
             if (record instanceof SRVRecord srv && srv.getTarget().equals(Name.root)) {
                 isAbsent = true;
             } else if (record instanceof SRVRecord srv && srv.getPort() != 0) {
-                Result addresses = found(additional.getOrDefault(srv.getTarget(), List.of()), Type.A);
+                Result host = found(additional.getOrDefault(srv.getTarget(), List.of()), Type.A);
+                String name = srv.getTarget().canonicalize().toString();
                 services.add(new ServiceAnswer.Service(
-                        srv.getTarget().canonicalize().toString(),
-                        srv.getPort(),
-                        srv.getPriority(),
-                        srv.getWeight(),
-                        addresses instanceof Result.Found usable ? usable.addresses() : List.of()));
+                        name, srv.getPort(), srv.getPriority(), srv.getWeight(), host.addresses()));
             }
         }
         return services.isEmpty() && !isAbsent
@@ -223,16 +216,16 @@ public final class DnsResolver implements NameResolver {
         };
     }
 
-    private static Result.Unresolved classify(Throwable failure, int type) {
+    private static Result classify(Throwable failure, int type) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return switch (cause) {
-            case NoSuchDomainException _ -> new Result.Nothing("no such name");
-            case NoSuchRRSetException _ -> new Result.Nothing(noRecordText(type));
-            case ServerFailedException _ -> new Result.Failed("the DNS server failed (SERVFAIL)");
-            case TimeoutException _, SocketTimeoutException _ -> new Result.Failed("no DNS server answered in time");
-            case PortUnreachableException _ -> new Result.Failed("no DNS server listens");
-            default -> new Result.Failed("the DNS query failed: " + cause);
+            case NoSuchDomainException _ -> Result.nothing("no such name");
+            case NoSuchRRSetException _ -> Result.nothing(noRecordText(type));
+            case ServerFailedException _ -> Result.failed("the DNS server failed (SERVFAIL)");
+            case TimeoutException _, SocketTimeoutException _ -> Result.failed("no DNS server answered in time");
+            case PortUnreachableException _ -> Result.failed("no DNS server listens");
+            default -> Result.failed("the DNS query failed: " + cause);
         };
     }
 

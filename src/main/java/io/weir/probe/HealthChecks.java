@@ -78,12 +78,12 @@ public final class HealthChecks implements AutoCloseable {
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();
-        return detour.isPresent()
-                        && result instanceof CheckResult.Failed failed
-                        && tcp(probe.place(), FALLBACK_TIMEOUT) instanceof CheckResult.Passed
-                ? new CheckResult.Failed(
-                        failed.error(), failed.latency(), detour.get().missingVipText())
-                : result;
+        if (detour.isPresent()
+                && result instanceof CheckResult.Failed(var error, var latency, String _)
+                && tcp(probe.place(), FALLBACK_TIMEOUT) instanceof CheckResult.Passed) {
+            return new CheckResult.Failed(error, latency, detour.get().missingVipText());
+        }
+        return result;
     }
 
     /** Starts the check's timeout. TLS is initialized first, so that its setup time does not use up the timeout. */
@@ -91,7 +91,7 @@ public final class HealthChecks implements AutoCloseable {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());
         }
-        return new CheckConnection(probe.check().timeout(), deadlines, tls, dsrRouter);
+        return new CheckConnection(probe, deadlines, tls, dsrRouter);
     }
 
     public CheckResult tcp(Endpoint target, Duration timeout) {

@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -56,7 +57,7 @@ public final class HealthProber implements AutoCloseable {
     private final Sink sink;
     private final Function<Probe, CompletableFuture<CheckResult>> checker;
     private final LongSupplier clock;
-    private final ScheduleRunner<ProxyTarget> runner;
+    final ScheduleRunner<ProxyTarget> runner;
     private final Map<ProxyTarget, WatchedTarget> watched = new HashMap<>();
 
     /** The state of targets that are no longer checked. It is kept because the targets may be added again. */
@@ -97,7 +98,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Whether a check has failed since the target was last healthy, other than by this host's link or route. */
+        /** Whether a check has failed since the target was last healthy. Local link or route faults do not count. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -177,14 +178,13 @@ public final class HealthProber implements AutoCloseable {
 
     /** Resets these targets to UNKNOWN and checks them now. A single result then decides each target's status. */
     public void checkAnew(Set<ProxyTarget> targets) {
-        runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
-                .ifPresent(entry -> {
-                    entry.track = HealthTrack.of(entry.probe.check());
-                    entry.reported = Status.UNKNOWN;
-                    entry.isOutdated = true;
-                    reportChange(target, entry);
-                    runner.beginNow(target);
-                })));
+        forEachWatched(targets, (target, entry) -> {
+            entry.track = HealthTrack.of(entry.probe.check());
+            entry.reported = Status.UNKNOWN;
+            entry.isOutdated = true;
+            reportChange(target, entry);
+            runner.beginNow(target);
+        });
     }
 
     /** Rechecks at once each target whose last check failed because this host had no link or route to it. */
@@ -201,9 +201,11 @@ public final class HealthProber implements AutoCloseable {
 
     /** Reports the status of these targets to the {@link Sink} again, even though it has not changed. */
     public void reportAgain(Set<ProxyTarget> targets) {
-        runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
-                .filter(entry -> entry.reported != Status.UNKNOWN)
-                .ifPresent(entry -> callSink(() -> sink.changed(target, entry.track)))));
+        forEachWatched(targets, (target, entry) -> {
+            if (entry.reported != Status.UNKNOWN) {
+                callSink(() -> sink.changed(target, entry.track));
+            }
+        });
     }
 
     public Map<ProxyTarget, Standing> standings() {
@@ -214,9 +216,9 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Starts the checks that are due. Tests call this instead of starting the scheduler thread. */
-    void runOnce() {
-        runner.runOnce();
+    private void forEachWatched(Set<ProxyTarget> targets, BiConsumer<ProxyTarget, WatchedTarget> action) {
+        runner.locked(() -> targets.forEach(
+                target -> Optional.ofNullable(watched.get(target)).ifPresent(entry -> action.accept(target, entry))));
     }
 
     private void begin(ProxyTarget target) {

@@ -65,20 +65,15 @@ final class HostsFile {
     private List<IpAddress> find(String name) {
         try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
             return lines.filter(line -> line.toLowerCase(Locale.ROOT).contains(name))
-                    .flatMap(line -> address(line, name).stream())
+                    .map(line -> line.split("#", 2)[0].strip().split("\\s+"))
+                    .filter(words ->
+                            Stream.of(words).skip(1).map(HostsFile::key).anyMatch(name::equals))
+                    // Skip a line with an invalid address, as the C library does.
+                    .flatMap(words -> IpAddress.tryParse(words[0].split("%", 2)[0]).stream())
                     .toList();
         } catch (IOException | UncheckedIOException unreadable) {
             return List.of(); // treat an unreadable file like a missing file
         }
-    }
-
-    private static Optional<IpAddress> address(String line, String name) {
-        String[] words = line.split("#", 2)[0].strip().split("\\s+");
-        if (Stream.of(words).skip(1).noneMatch(word -> key(word).equals(name))) {
-            return Optional.empty();
-        }
-        // Skip a line with an invalid address, as the C library does.
-        return IpAddress.tryParse(words[0].split("%", 2)[0]);
     }
 
     private static String key(String name) {

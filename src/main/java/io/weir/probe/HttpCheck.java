@@ -25,7 +25,7 @@ record HttpCheck() implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        Socket socket = connection.stream(probe);
+        Socket socket = connection.stream();
         socket.getOutputStream().write(request(probe).getBytes(StandardCharsets.ISO_8859_1));
         HttpHead head = HttpHead.read(socket.getInputStream());
         String message = "HTTP " + head.status();

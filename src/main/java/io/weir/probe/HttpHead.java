@@ -100,29 +100,23 @@ final class HttpHead {
 
     private String readLine() throws IOException {
         int start = position;
-        int end = lineEnd(start);
-        position = end + 1;
-        int textEnd = end > start && bytes[end - 1] == '\r' ? end - 1 : end;
-        return new String(bytes, start, textEnd - start, StandardCharsets.ISO_8859_1);
+        do {
+            while (position == length) {
+                fill();
+            }
+        } while (bytes[position++] != '\n');
+        String line = new String(bytes, start, position - 1 - start, StandardCharsets.ISO_8859_1);
+        return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
     }
 
-    /** Returns the offset of the next line feed. If the buffer has none yet, reads more bytes from the stream. */
-    private int lineEnd(int from) throws IOException {
-        int at = from;
-        while (true) {
-            for (; at < length; at++) {
-                if (bytes[at] == '\n') {
-                    return at;
-                }
-            }
-            if (length == MAX_BYTES) {
-                throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
-            }
-            int read = in.read(bytes, length, MAX_BYTES - length);
-            if (read < 0) {
-                throw new EOFException("the answer ended early");
-            }
-            length += read;
+    private void fill() throws IOException {
+        if (length == MAX_BYTES) {
+            throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
         }
+        int read = in.read(bytes, length, MAX_BYTES - length);
+        if (read < 0) {
+            throw new EOFException("the answer ended early");
+        }
+        length += read;
     }
 }

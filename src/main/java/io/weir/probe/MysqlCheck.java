@@ -56,7 +56,7 @@ record MysqlCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         CheckOptions options = probe.check().options();
-        SendExpect dialogue = connection.dialogue(probe);
+        SendExpect dialogue = connection.dialogue();
         String answer = logIn(dialogue, options.user().orElse(DEFAULT_USER));
         if (answer.charAt(0) != OK) {
             if (options.user().isPresent() || DENIED.stream().noneMatch(answer::startsWith)) {
@@ -87,8 +87,8 @@ record MysqlCheck() implements Check {
         for (int number = 3;
                 number <= LAST_LOGIN_PACKET && answer.charAt(0) != OK && answer.charAt(0) != ERROR;
                 number += 2) {
-            answer = receive(
-                    dialogue.send(packet(number, answer.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "")));
+            String proof = answer.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "";
+            answer = receive(dialogue.send(packet(number, proof)));
         }
         return answer;
     }

@@ -32,21 +32,23 @@ public interface NameResolver {
             this(v4, v6, false);
         }
 
-        /** The addresses of both families that cannot be used as targets, each with the reason. */
         List<String> refused() {
-            return Stream.of(v4, v6)
-                    .flatMap(result -> switch (result) {
-                        case Result.Found found -> found.refused().stream();
-                        case Result.Nothing nothing -> nothing.refused().stream();
-                        case Result.Failed _ -> Stream.of();
-                    })
-                    .toList();
+            return Stream.concat(v4.refused.stream(), v6.refused.stream()).toList();
         }
 
         public List<IpAddress> addresses() {
-            return Stream.of(v4, v6)
-                    .flatMap(result -> result instanceof Result.Found found ? found.addresses().stream() : Stream.of())
-                    .toList();
+            return Stream.concat(v4.addresses.stream(), v6.addresses.stream()).toList();
+        }
+
+        /** Explains an answer that has no usable address. */
+        String error() {
+            if (!refused().isEmpty()) {
+                return String.join("; ", refused());
+            }
+            if (v4.hasFailed || v6.hasFailed) {
+                return v4.hasFailed ? v4.error : v6.error;
+            }
+            return v4.error.equals(v6.error) ? v4.error : "the name has no address";
         }
     }
 
@@ -64,35 +66,25 @@ public interface NameResolver {
                 usable.add(address);
             }
         }
-        return usable.isEmpty() ? new Result.Nothing(error, refused) : new Result.Found(usable, refused);
+        return new Result(List.copyOf(usable), List.copyOf(refused), usable.isEmpty() ? error : "", false);
     }
 
-    sealed interface Result {
+    /**
+     * The result of a lookup for one address family.
+     *
+     * @param refused the addresses that cannot be used as targets, each with the reason
+     * @param error why there is no usable address; "" if there is one
+     * @param hasFailed whether no DNS server gave an answer
+     */
+    record Result(List<IpAddress> addresses, List<String> refused, String error, boolean hasFailed) {
 
-        /** A result with at least one usable address. {@code refused} lists unusable addresses, with reasons. */
-        record Found(List<IpAddress> addresses, List<String> refused) implements Result {
-            public Found {
-                addresses = List.copyOf(addresses);
-                refused = List.copyOf(refused);
-            }
+        /** An authoritative answer that the name does not exist, or has no address of this family. */
+        public static Result nothing(String error) {
+            return new Result(List.of(), List.of(), error, false);
         }
 
-        sealed interface Unresolved extends Result {
-            String why();
+        public static Result failed(String error) {
+            return new Result(List.of(), List.of(), error, true);
         }
-
-        /** An authoritative answer that the name does not exist, or has no usable address of this family. */
-        record Nothing(String why, List<String> refused) implements Unresolved {
-            public Nothing {
-                refused = List.copyOf(refused);
-            }
-
-            public Nothing(String why) {
-                this(why, List.of());
-            }
-        }
-
-        /** No DNS server gave an answer. */
-        record Failed(String why) implements Unresolved {}
     }
 }

@@ -17,6 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -30,35 +31,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class NameWatch implements AutoCloseable {
 
-    /** Receives the results. Calls come from one thread at a time, and in order. They must not block. */
-    public interface Sink {
-
-        /** Ignores all results. Use it if you poll {@link NameWatch#status} instead. */
-        Sink NONE = new Sink() {
-            @Override
-            public void resolved(NameStatus status) {}
-
-            @Override
-            public void failed(NameStatus status) {}
-        };
-
-        /** Called when a lookup has found addresses, even if they have not changed. */
-        void resolved(NameStatus status);
-
-        /** Called when a lookup has failed. The status has the name's previous addresses, which stay in use. */
-        void failed(NameStatus status);
-    }
-
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
     /** The maximum random shift of a DNS refresh in either direction, as a fraction of the interval. */
     private static final double JITTER = 0.05;
 
-    private final Sink sink;
+    private final Consumer<NameStatus> sink;
     private final NameResolver resolver;
     private final Optional<DnsCacheFile> file;
     private final InstantSource time;
-    private final ScheduleRunner<String> runner;
+    final ScheduleRunner<String> runner;
     private final Map<String, WatchedName> watched = new HashMap<>();
     private final Map<String, List<IpAddress>> stored;
     private Map<String, List<IpAddress>> kept = Map.of();
@@ -69,12 +51,13 @@ public final class NameWatch implements AutoCloseable {
     /** The estimated heap use of all names' addresses, in bytes. {@link #room} sets the limit. */
     private long heapUsed;
 
-    public NameWatch(Sink sink, NameResolver resolver, Optional<Path> file) {
+    /** @param sink gets the status after every lookup. It is called under a lock, in order, and must not block */
+    public NameWatch(Consumer<NameStatus> sink, NameResolver resolver, Optional<Path> file) {
         this(sink, resolver, file, System::nanoTime, InstantSource.system(), new Random());
     }
 
     NameWatch(
-            Sink sink,
+            Consumer<NameStatus> sink,
             NameResolver resolver,
             Optional<Path> file,
             LongSupplier clock,
@@ -97,8 +80,8 @@ public final class NameWatch implements AutoCloseable {
 
         WatchedName(String host, List<IpAddress> cached) {
             this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty());
-            this.v4 = NamedAddresses.of(of(Family.V4, cached));
-            this.v6 = NamedAddresses.of(of(Family.V6, cached));
+            this.v4 = NamedAddresses.of(NamedAddresses.only(Family.V4, cached));
+            this.v6 = NamedAddresses.of(NamedAddresses.only(Family.V6, cached));
         }
     }
 
@@ -167,9 +150,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /** Returns a future for the result of a name's first lookup; empty if the name is not watched. */
-    public Optional<CompletionStage<NameStatus>> firstLookup(String host) {
-        return runner.locked(
-                () -> Optional.ofNullable(watched.get(host)).map(entry -> entry.first.minimalCompletionStage()));
+    public Optional<CompletableFuture<NameStatus>> firstLookup(String host) {
+        return runner.locked(() -> Optional.ofNullable(watched.get(host)).map(entry -> entry.first.copy()));
     }
 
     /** Looks a name up now, or returns the result of a running lookup. Returns empty if the name is not watched. */
@@ -196,11 +178,6 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Starts the lookups that are due. Tests call this instead of starting the scheduler thread. */
-    void runOnce() {
-        runner.runOnce();
-    }
-
     private void begin(String host) {
         WatchedName entry = watched.get(host);
         if (entry != null) {
@@ -220,11 +197,7 @@ public final class NameWatch implements AutoCloseable {
         heapUsed += heapUse(entry.status) - heapUse(before);
         runner.done(host);
         try {
-            if (entry.status.lastError().isEmpty()) {
-                sink.resolved(entry.status);
-            } else {
-                sink.failed(entry.status);
-            }
+            sink.accept(entry.status);
         } catch (RuntimeException failed) {
             LOG.error("the result of a lookup of {} was lost", host, failed);
         }
@@ -240,9 +213,8 @@ public final class NameWatch implements AutoCloseable {
     /** Computes a name's new status. If the lookup failed for one address family, that family keeps its addresses. */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
-        boolean found = answer.v4() instanceof Result.Found || answer.v6() instanceof Result.Found;
-        if (!found) {
-            return failed(before, errorText(answer), answer);
+        if (answer.addresses().isEmpty()) {
+            return failed(before, answer.error(), answer);
         }
         NamedAddresses v4 = after(entry.v4, answer.v4(), answer.isWhole());
         NamedAddresses v6 = after(entry.v6, answer.v6(), answer.isWhole());
@@ -282,28 +254,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     private static NamedAddresses after(NamedAddresses before, Result result, boolean isWhole) {
-        return switch (result) {
-            case Result.Found found -> before.after(found.addresses(), isWhole);
-            case Result.Nothing _ -> before.after(List.of(), isWhole);
-            case Result.Failed _ -> before;
-        };
-    }
-
-    private static List<IpAddress> of(Family family, List<IpAddress> addresses) {
-        return addresses.stream().filter(address -> address.family() == family).toList();
-    }
-
-    private static String errorText(Answer answer) {
-        if (!answer.refused().isEmpty()) {
-            return String.join("; ", answer.refused());
-        }
-        return switch (answer) {
-            case Answer(Result.Failed v4, Result _, boolean _) -> v4.why();
-            case Answer(Result _, Result.Failed v6, boolean _) -> v6.why();
-            case Answer(Result.Nothing v4, Result.Nothing v6, boolean _)
-            when v4.why().equals(v6.why()) -> v4.why();
-            default -> "the name has no address";
-        };
+        return result.hasFailed() ? before : before.after(result.addresses(), isWhole);
     }
 
     /** Writes the cache file on a background thread. If a write is in progress, another write follows it. */
@@ -315,11 +266,8 @@ public final class NameWatch implements AutoCloseable {
     }
 
     private void write(DnsCacheFile to) {
-        while (true) {
-            Optional<SortedMap<String, List<IpAddress>>> names = runner.locked(this::takeUnsaved);
-            if (names.isEmpty()) {
-                return;
-            }
+        Optional<SortedMap<String, List<IpAddress>>> names;
+        while ((names = runner.locked(this::takeUnsaved)).isPresent()) {
             to.write(names.get());
         }
     }

@@ -31,6 +31,10 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
         return NONE.after(addresses, true);
     }
 
+    static List<IpAddress> only(IpAddress.Family family, List<IpAddress> addresses) {
+        return addresses.stream().filter(address -> address.family() == family).toList();
+    }
+
     /** Returns the state after a DNS answer. {@code isWhole} is true if the answer is known to list all addresses. */
     NamedAddresses after(Collection<IpAddress> answer, boolean isWhole) {
         Set<IpAddress> named = new HashSet<>(answer);

@@ -34,7 +34,7 @@ record PostgresCheck() implements Check {
         CheckOptions options = probe.check().options();
         String startup = SendExpect.bigEndian(VERSION, 4) + "user\0"
                 + options.user().orElse("weir") + "\0database\0postgres\0application_name\0weir\0\0";
-        SendExpect dialogue = connection.dialogue(probe).send(message("", startup));
+        SendExpect dialogue = connection.dialogue().send(message("", startup));
         String answer = receive(dialogue, "REZ");
         if (answer.equals(AUTHENTICATION_OK)) {
             answer = receive(dialogue, "EZ");
@@ -83,10 +83,8 @@ record PostgresCheck() implements Check {
     }
 
     private static UnexpectedException failure(String answer) {
-        return new UnexpectedException("PostgreSQL: "
-                + (answer.startsWith("R")
-                        ? "it asks for a password, so its role is not known"
-                        : SendExpect.printable(field(answer, 'M'))));
+        String error = answer.startsWith("R") ? "it asks for a password, so its role is not known" : field(answer, 'M');
+        return new UnexpectedException("PostgreSQL: " + SendExpect.printable(error));
     }
 
     private static String message(String type, String body) {

@@ -63,14 +63,14 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     ClientPath clientPath() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());
-        ClientPath path =
-                proxy.filter(this::followsClientsOf).map(ClientPath::of).orElse(ClientPath.PLAIN);
-        ProxyProtocol version =
-                proxy.flatMap(own -> own.option(ProxyOption.PROXY_PROTOCOL)).orElse(ProxyProtocol.V1);
-        return check.proxyProtocol()
-                .map(sends ->
-                        new ClientPath(sends ? Optional.of(version) : Optional.empty(), path.detour(), path.proxy()))
-                .orElse(path);
+        Optional<Proxy> followed = proxy.filter(this::followsClientsOf);
+        Optional<ProxyProtocol> version = proxy.flatMap(own -> own.option(ProxyOption.PROXY_PROTOCOL));
+        boolean sendsHeader = check.proxyProtocol().orElse(followed.isPresent() && version.isPresent());
+        return new ClientPath(
+                sendsHeader ? Optional.of(version.orElse(ProxyProtocol.V1)) : Optional.empty(),
+                followed.filter(own -> own.listen().address().isPresent())
+                        .flatMap(own -> own.directReturn().map(mode -> new ClientPath.Detour(own.listen(), mode))),
+                followed.map(Proxy::name).orElse(""));
     }
 
     private boolean followsClientsOf(Proxy proxy) {
@@ -79,6 +79,10 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                 ? port == target.port()
                 : proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port));
         return isServed || check.type() == Type.COMMAND;
+    }
+
+    boolean expectsAnswer() {
+        return check.options().steps().stream().anyMatch(step -> step.expect().isPresent());
     }
 
     boolean hasTls() {

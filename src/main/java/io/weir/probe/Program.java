@@ -94,9 +94,8 @@ public final class Program {
             // program or its child can keep the pipe open.
             hasLine.completeOnTimeout(false, OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
-            return new Outcome(
-                    hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty(),
-                    SendExpect.printable(line, MAX_OUTPUT));
+            OptionalInt exitCode = hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
+            return new Outcome(exitCode, SendExpect.printable(line, MAX_OUTPUT));
         } finally {
             process.destroyForcibly();
             reaper.ended(process.pid(), hasEnded);
@@ -120,9 +119,8 @@ public final class Program {
     /** Captures the first non-blank line and discards the rest, so that the program never blocks on a full pipe. */
     private static void read(InputStream in, StringBuffer line, CompletableFuture<Boolean> hasLine) {
         try (in) {
-            for (int next = in.read();
-                    next >= 0 && line.length() <= MAX_OUTPUT && (next != '\n' || line.isEmpty());
-                    next = in.read()) {
+            int next;
+            while ((next = in.read()) >= 0 && line.length() <= MAX_OUTPUT && (next != '\n' || line.isEmpty())) {
                 if (!line.isEmpty() || !Character.isWhitespace(next)) {
                     line.append((char) next);
                 }

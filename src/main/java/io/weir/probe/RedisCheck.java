@@ -25,7 +25,7 @@ record RedisCheck() implements Check {
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
         // Always send PING: it fails while Redis is loading its data or is a stale replica, whereas ROLE would succeed.
-        SendExpect dialogue = connection.dialogue(probe).send("PING\r\n");
+        SendExpect dialogue = connection.dialogue().send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {
             return connection.passed("Redis " + word.substring(1));

@@ -24,7 +24,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** Successive tasks are offset by this fraction of the interval, which spreads any number of them evenly. */
+    /** The offset between successive tasks, as a fraction of the interval. It spreads any number of tasks evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();

@@ -84,11 +84,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
         try {
             while (!closed) {
                 OptionalLong next = runOnce();
-                if (next.isPresent()) {
-                    changed.awaitNanos(next.getAsLong() - clock.getAsLong());
-                } else {
-                    changed.await();
-                }
+                changed.awaitNanos(next.isPresent() ? next.getAsLong() - clock.getAsLong() : Long.MAX_VALUE);
             }
         } finally {
             lock.unlock();

@@ -11,7 +11,7 @@ public sealed interface ServiceAnswer {
     record Found(List<Service> services) implements ServiceAnswer {}
 
     /** The lookup failed: no DNS server sent a complete answer, or the name has no SRV records. */
-    record Failed(String why) implements ServiceAnswer {}
+    record Failed(String error) implements ServiceAnswer {}
 
     /**
      * One SRV record.

@@ -11,7 +11,7 @@ record SmtpCheck() implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        SendExpect dialogue = connection.dialogue(probe);
+        SendExpect dialogue = connection.dialogue();
         require("220", dialogue);
         require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");

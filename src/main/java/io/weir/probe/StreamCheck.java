@@ -18,18 +18,17 @@ record StreamCheck() implements Check {
         if (steps.isEmpty() && !probe.hasTls()) {
             return connectOnly(probe, connection);
         }
-        connection.dialogue(probe).run(steps);
-        return connection.passed(
-                steps.stream().anyMatch(step -> step.expect().isPresent()) ? "answered as expected" : "connected");
+        connection.dialogue().run(steps);
+        return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
     }
 
     /** Checks only that the target accepts connections. Completes the TCP handshake only to send a PROXY header. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.clientPath().header().isEmpty()) {
-            connection.halfOpen(probe);
+            connection.halfOpen();
             return connection.passed("connected");
         }
-        Socket socket = connection.stream(probe);
+        Socket socket = connection.stream();
         CheckResult result = connection.passed("connected");
         // The target may be a MySQL server, which blocks hosts that often connect without logging in. So try a login.
         try {

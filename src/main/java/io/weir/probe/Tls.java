@@ -58,9 +58,8 @@ final class Tls {
     SSLSocket handshake(Socket socket, Probe probe) throws IOException {
         boolean verify = probe.check().verifyTls();
         String peer = probe.tlsPeer();
-        SSLSocket secured = (SSLSocket) context(verify)
-                .getSocketFactory()
-                .createSocket(socket, peer, probe.place().port(), true);
+        int port = probe.place().port();
+        SSLSocket secured = (SSLSocket) context(verify).getSocketFactory().createSocket(socket, peer, port, true);
         SSLParameters parameters = secured.getSSLParameters();
         parameters.setServerNames(serverNames(peer));
         if (verify) {

@@ -13,13 +13,13 @@ record UdpCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         List<CheckOptions.Step> steps = probe.check().options().steps();
-        SendExpect dialogue = connection.datagrams(probe);
+        SendExpect dialogue = connection.datagrams();
         var first = steps.stream().findFirst().flatMap(CheckOptions.Step::send);
         if (first.isEmpty() || first.get().bytes().length == 0) {
             dialogue.send("\n"); // a connected Java socket cannot send an empty datagram
         }
         dialogue.run(steps);
-        if (steps.stream().anyMatch(step -> step.expect().isPresent())) {
+        if (probe.expectsAnswer()) {
             return connection.passed("answered as expected");
         }
         try {

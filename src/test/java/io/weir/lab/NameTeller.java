@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -18,17 +19,11 @@ final class NameTeller {
 
     /** The first argument is the file that stores the last known addresses. The others are the names to resolve. */
     public static void main(String[] arguments) throws InterruptedException {
-        NameWatch.Sink sink = new NameWatch.Sink() {
-            @Override
-            public void resolved(NameStatus status) {
-                System.out.println("resolved " + status.host() + " " + status.addresses());
-            }
-
-            @Override
-            public void failed(NameStatus status) {
-                System.out.println("failed " + status.host() + " " + status.addresses() + " "
-                        + status.lastError().orElseThrow());
-            }
+        Consumer<NameStatus> sink = status -> {
+            String name = status.host() + " " + status.addresses();
+            System.out.println(status.lastError()
+                    .map(error -> "failed " + name + " " + error)
+                    .orElse("resolved " + name));
         };
         try (NameWatch watch = new NameWatch(sink, new DnsResolver(), Optional.of(Path.of(arguments[0]))).start()) {
             watch.setNames(Arrays.stream(arguments)

@@ -65,7 +65,7 @@ class HealthProberTest {
                 while (!pending.isEmpty() && pending.peek().at <= now) {
                     pending.remove().what.run();
                 }
-                prober.runOnce();
+                prober.runner.runOnce();
             }
         }
 

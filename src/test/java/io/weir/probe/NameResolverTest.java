@@ -15,7 +15,7 @@ class NameResolverTest {
 
     @Test
     void unusable_addresses_are_refused_with_a_reason_and_the_others_are_kept() {
-        Result.Found found = (Result.Found) of("fe80::2", "2001:db8::1", "ff02::1", "2001:db8::1");
+        Result found = of("fe80::2", "2001:db8::1", "ff02::1", "2001:db8::1");
         assertThat(found.addresses()).containsExactly(IpAddress.parse("2001:db8::1"));
         assertThat(found.refused())
                 .containsExactlyInAnyOrder(
@@ -26,10 +26,9 @@ class NameResolverTest {
 
     @Test
     void a_name_with_only_unusable_addresses_resolves_to_nothing() {
-        assertThat(((Result.Nothing) of("fe80::2")).refused())
-                .singleElement()
-                .asString()
-                .startsWith("fe80::2: a link-local address");
-        assertThat(of()).isEqualTo(new Result.Nothing("none"));
+        assertThat(of("fe80::2").addresses()).isEmpty();
+        assertThat(of("fe80::2").hasFailed()).isFalse();
+        assertThat(of("fe80::2").refused()).singleElement().asString().startsWith("fe80::2: a link-local address");
+        assertThat(of()).isEqualTo(Result.nothing("none"));
     }
 }

@@ -24,13 +24,13 @@ class NameWatchTest {
 
     private static final long SECOND = 1_000_000_000;
     private static final Duration REFRESH = Duration.ofSeconds(30);
-    private static final Result TIMEOUT = new Result.Failed("no DNS server answered in time");
-    private static final Result NO_NAME = new Result.Nothing("no such name");
-    private static final Result NO_V6 = new Result.Nothing("the name has no IPv6 address");
+    private static final Result TIMEOUT = Result.failed("no DNS server answered in time");
+    private static final Result NO_NAME = Result.nothing("no such name");
+    private static final Result NO_V6 = Result.nothing("the name has no IPv6 address");
 
     private final World world = new World();
 
-    private static final class World implements NameWatch.Sink, NameResolver {
+    private static final class World implements NameResolver {
 
         private final Map<String, Answer> answers = new HashMap<>();
         private final List<CompletableFuture<Answer>> held = new ArrayList<>();
@@ -51,31 +51,37 @@ class NameWatchTest {
             return future;
         }
 
-        @Override
-        public void resolved(NameStatus status) {
+        private void report(NameStatus status) {
+            if (status.lastError().isEmpty()) {
+                resolved(status);
+            } else {
+                failed(status);
+            }
+        }
+
+        private void resolved(NameStatus status) {
             reported.add("resolved " + status.host() + " " + status.addresses());
         }
 
-        @Override
-        public void failed(NameStatus status) {
+        private void failed(NameStatus status) {
             reported.add("failed " + status.host() + " " + status.addresses() + " " + status.consecutiveFailures() + " "
                     + status.lastError().orElseThrow());
         }
 
         NameWatch watch(Optional<Path> file) {
-            return new NameWatch(this, this, file, () -> now, () -> Instant.ofEpochSecond(now / SECOND), new Random(5));
+            return new NameWatch(
+                    this::report, this, file, () -> now, () -> Instant.ofEpochSecond(now / SECOND), new Random(5));
         }
 
         void pass(NameWatch watch, long seconds) {
             for (long end = now + seconds * SECOND; now < end; now += SECOND / 10) {
-                watch.runOnce();
+                watch.runner.runOnce();
             }
         }
     }
 
     private static Result found(String... addresses) {
-        return new Result.Found(
-                List.of(addresses).stream().map(IpAddress::parse).toList(), List.of());
+        return new Result(List.of(addresses).stream().map(IpAddress::parse).toList(), List.of(), "", false);
     }
 
     private NameWatch watching(String host, Result v4, Result v6) {
@@ -119,7 +125,7 @@ class NameWatchTest {
         assertThat(again(watch, "web", TIMEOUT, TIMEOUT))
                 .isEqualTo("failed web [10.0.0.1] 1 no DNS server answered in time");
         assertThat(again(watch, "web", NO_NAME, NO_NAME)).isEqualTo("failed web [10.0.0.1] 2 no such name");
-        assertThat(again(watch, "web", new Result.Nothing("the name has no IPv4 address"), NO_V6))
+        assertThat(again(watch, "web", Result.nothing("the name has no IPv4 address"), NO_V6))
                 .isEqualTo("failed web [10.0.0.1] 3 the name has no address");
         assertThat(again(watch, "web", NO_NAME, TIMEOUT))
                 .isEqualTo("failed web [10.0.0.1] 4 no DNS server answered in time");
@@ -137,7 +143,7 @@ class NameWatchTest {
     @Test
     void unusable_addresses_are_reported_and_the_others_are_used() {
         Result some = NameResolver.of(List.of(IpAddress.parse("fe80::2"), IpAddress.parse("2001:db8::1")), "none");
-        NameWatch watch = watching("web", new Result.Nothing("the name has no IPv4 address"), some);
+        NameWatch watch = watching("web", Result.nothing("the name has no IPv4 address"), some);
         assertThat(world.reported).containsExactly("resolved web [2001:db8::1]");
         assertThat(watch.statuses().get("web").refused())
                 .singleElement()

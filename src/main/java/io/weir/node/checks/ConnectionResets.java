@@ -59,16 +59,13 @@ public final class ConnectionResets {
     /** Waits up to a second for a change in the engine, and then resets the connections to failed targets. */
     public void awaitAndReset() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
-        resetFailed(seen, engine.state());
-    }
-
-    private void resetFailed(Snapshot snapshot, State state) {
+        State state = engine.state();
         Set<Integer> resetting = new HashSet<>();
         Set<Integer> directReturn = new HashSet<>();
         Set<Place> serving = new HashSet<>();
         Set<Place> healthy = new HashSet<>();
         Map<Place, Long> failed = new HashMap<>();
-        for (ProxyStatus status : snapshot.proxies()) {
+        for (ProxyStatus status : seen.proxies()) {
             Proxy proxy = status.proxy();
             if (proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET) {
                 continue;
@@ -94,8 +91,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset a target's connections when the target fails, and again whenever their number rises. The new
-        // connections of a last resort are reset only when the target stops being a last resort.
+        // Reset a target's connections when the target fails, and again whenever their number rises. A failed target
+        // still gets new connections if no target is healthy. Those are reset only once it is no longer used that way.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

@@ -18,13 +18,12 @@ import java.util.concurrent.ConcurrentHashMap;
 final class EngineReporter implements HealthProber.Sink {
 
     private final Engine engine;
-    private final CheckLatencies latencies;
+    final CheckLatencies latencies = new CheckLatencies();
     private final Map<ProxyTarget, Checked> lastFailures = new ConcurrentHashMap<>();
     private final Set<ProxyTarget> reportedUnhealthy = ConcurrentHashMap.newKeySet();
 
-    EngineReporter(Engine engine, CheckLatencies latencies) {
+    EngineReporter(Engine engine) {
         this.engine = engine;
-        this.latencies = latencies;
     }
 
     @Override

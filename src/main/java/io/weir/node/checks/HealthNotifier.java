@@ -50,16 +50,16 @@ public final class HealthNotifier {
         this.engine = engine;
         this.reaper = reaper;
         Conditions known = engine.state().conditions();
-        known.forced().forEach((target, isHealthy) -> markDownIf(target, !isHealthy));
-        known.health()
-                .forEach((target, health) -> markDownIf(
-                        target, health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started));
-    }
-
-    private void markDownIf(ProxyTarget target, boolean isDown) {
-        if (isDown) {
-            down.add(target);
-        }
+        known.forced().forEach((target, isHealthy) -> {
+            if (!isHealthy) {
+                down.add(target);
+            }
+        });
+        known.health().forEach((target, health) -> {
+            if (health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started) {
+                down.add(target);
+            }
+        });
     }
 
     /**
@@ -93,9 +93,12 @@ public final class HealthNotifier {
         environment.put("WEIR_STATUS", isDown ? "unhealthy" : "healthy");
         environment.put("WEIR_ERROR", isDown ? state.checks().error(target) : "");
         List<String> words = state.desired().orElseThrow().settings().commands().get(name);
+        if (words == null) {
+            return;
+        }
         try {
-            Program.Outcome outcome = words == null ? null : Program.run(words, environment, TIMEOUT, reaper);
-            if (outcome != null && !outcome.isSuccess()) {
+            Program.Outcome outcome = Program.run(words, environment, TIMEOUT, reaper);
+            if (!outcome.isSuccess()) {
                 LOG.warn("command {} for target {}: {}", name, target, outcome.text());
             }
         } catch (IOException unstarted) {

@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Resolves the host names of the configured targets periodically, and reports their addresses to the engine. */
-final class NameLookups implements NameWatch.Sink, AutoCloseable {
+final class NameLookups implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameLookups.class);
 
@@ -54,7 +54,7 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
         this.discovery = discovery;
         this.engine = engine;
         this.resolver = resolver;
-        this.watch = new NameWatch(this, resolver, dnsCache);
+        this.watch = new NameWatch(this::report, resolver, dnsCache);
         this.localVersion = resolver.localVersion();
     }
 
@@ -81,8 +81,7 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
                 .keySet()
                 .removeIf(source -> TargetSource.parse(source).orElseThrow().kind() == TargetSource.Kind.FILE);
         for (String host : new TreeSet<>(hosts.keySet())) {
-            NameStatus name =
-                    watch.firstLookup(host).orElseThrow().toCompletableFuture().join();
+            NameStatus name = watch.firstLookup(host).orElseThrow().join();
             String error = name.lastError().orElse("it was not looked up");
             if (name.isUnresolved()) {
                 unresolved.put(host, "no address is known for the target " + host + ": " + error);
@@ -130,20 +129,13 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
                 .collect(Collectors.toMap(Named::host, Named::refresh, BinaryOperator.minBy(Duration::compareTo)));
     }
 
-    @Override
-    public void resolved(NameStatus name) {
-        engine.report(
-                new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));
-        results.tell(name);
-    }
-
-    @Override
-    public void failed(NameStatus name) {
-        if (name.isUnresolved()) {
-            results.tell(name);
-        } else {
-            resolved(name); // the last known addresses may come from the cache file, which the engine does not read
+    /** Reports addresses even after a failed lookup: they may be from the cache file, which the engine cannot read. */
+    private void report(NameStatus name) {
+        if (!name.isUnresolved()) {
+            engine.report(
+                    new Event.NamesResolved(Map.of(name.host(), name.addresses()), Map.of(name.host(), name.former())));
         }
+        results.tell(name);
     }
 
     /** Resolves all names again if /etc/hosts has changed. Call this about once a second. */
@@ -162,13 +154,12 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
         }
         Set<ProxyTarget> remembered = new HashSet<>();
         for (ProxyStatus status : proxies) {
-            status.proxy()
-                    .names()
-                    .forEach(named -> watch.status(named.host())
-                            .ifPresent(name -> Stream.concat(name.addresses().stream(), name.former().stream())
-                                    .map(address -> new Endpoint(address, Optional.empty(), named.port()))
-                                    .forEach(endpoint -> remembered.add(
-                                            new ProxyTarget(status.proxy().name(), endpoint)))));
+            Proxy proxy = status.proxy();
+            proxy.names()
+                    .forEach(named -> watch.status(named.host()).stream()
+                            .flatMap(name -> Stream.concat(name.addresses().stream(), name.former().stream()))
+                            .map(address -> new Endpoint(address, Optional.empty(), named.port()))
+                            .forEach(endpoint -> remembered.add(new ProxyTarget(proxy.name(), endpoint))));
         }
         return remembered;
     }
@@ -182,13 +173,10 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
             discovery.load(List.of(host));
             return List.of();
         }
-        return watch.status(host)
-                .map(NameStatus::addresses)
-                .filter(known -> !known.isEmpty())
-                .orElseGet(() -> lookUp(host));
-    }
-
-    private List<IpAddress> lookUp(String host) {
+        List<IpAddress> known = watch.status(host).map(NameStatus::addresses).orElse(List.of());
+        if (!known.isEmpty()) {
+            return known;
+        }
         List<IpAddress> found = resolver.resolve(host).join().addresses();
         List<IpAddress> last = watch.kept(host);
         if (found.isEmpty() && !last.isEmpty()) {
@@ -211,11 +199,6 @@ final class NameLookups implements NameWatch.Sink, AutoCloseable {
         lookups.values().removeIf(lookup -> !lookup.join().addresses().isEmpty());
         return Stream.concat(lookups.keySet().stream(), discovery.load(hosts).keySet().stream())
                 .collect(Collectors.toUnmodifiableSet());
-    }
-
-    /** Whether the last lookup of a name found addresses; empty if no target uses the name. */
-    Optional<Boolean> isResolved(String host) {
-        return watch.status(host).map(status -> status.consecutiveFailures() == 0 && !status.isUnresolved());
     }
 
     @Override

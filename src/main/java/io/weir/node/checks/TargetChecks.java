@@ -1,15 +1,14 @@
 package io.weir.node.checks;
 
-import io.weir.admin.metrics.CheckLatencies;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Observed;
 import io.weir.engine.loop.Engine;
+import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
-import io.weir.model.NodeId;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
@@ -46,8 +45,7 @@ final class TargetChecks implements AutoCloseable {
 
     private final Engine engine;
     private final HealthChecks checks;
-    final CheckLatencies latencies = new CheckLatencies();
-    private final EngineReporter reporter;
+    final EngineReporter reporter;
     final HealthProber prober;
 
     /** The checks of all configured targets, including those that peers run. */
@@ -55,9 +53,6 @@ final class TargetChecks implements AutoCloseable {
 
     /** Targets whose address is no longer in the DNS answer for their host name. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
-
-    /** For each target that peers check instead of this node, the IDs of those peers. */
-    private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
     /** The snapshot of the last update. Guarded by {@code this}. */
     private Snapshot seen = Snapshot.NONE;
@@ -76,7 +71,7 @@ final class TargetChecks implements AutoCloseable {
         this.checks = new HealthChecks(
                 dsrRouter,
                 () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
-        this.reporter = new EngineReporter(engine, latencies);
+        this.reporter = new EngineReporter(engine);
         this.prober = new HealthProber(reporter, checks);
     }
 
@@ -84,8 +79,10 @@ final class TargetChecks implements AutoCloseable {
      * Updates the set of health checks to match the targets in the engine's snapshot.
      *
      * @param remembered the targets from current and recent DNS answers, whose health status must be kept
+     * @param shared the targets whose checks are assigned to peers
      */
-    synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
+    synchronized void update(Snapshot snapshot, Set<ProxyTarget> remembered, Set<ProxyTarget> shared) {
+        Settings settings = snapshot.settings().orElseThrow();
         // Most updates only change a target's health, so the list of checks can usually be reused.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured
@@ -99,7 +96,13 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        updateLocal(probes, absent, results);
+        // Leave a shared target to the peers only while it is healthy and no peer reports a failure.
+        Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
+        shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
+        if (!remaining.equals(local) || !absent.equals(former)) {
+            local = remaining;
+            prober.setTargets(remaining, absent, results::status);
+        }
         if (!probes.equals(configured) || !absent.equals(former)) {
             updateConfigured(probes, absent, snapshot.proxies());
         }
@@ -164,12 +167,11 @@ final class TargetChecks implements AutoCloseable {
                 continue;
             }
             HealthCheck defaults = proxy.healthDefaults(settings);
-            status.allTargets()
-                    .forEach(target -> target.endpoint()
-                            .ifPresent(endpoint -> probes.putIfAbsent(
-                                    new ProxyTarget(proxy.name(), endpoint),
-                                    Probe.of(target.target(), endpoint, defaults)
-                                            .behind(proxy))));
+            status.allTargets().filter(target -> target.endpoint().isPresent()).forEach(target -> {
+                Endpoint endpoint = target.endpoint().orElseThrow();
+                Probe probe = Probe.of(target.target(), endpoint, defaults).behind(proxy);
+                probes.putIfAbsent(new ProxyTarget(proxy.name(), endpoint), probe);
+            });
             proxy.names()
                     .flatMap(source -> observed.listing(source).members().stream())
                     .filter(member -> member.host().isPresent())
@@ -178,17 +180,6 @@ final class TargetChecks implements AutoCloseable {
                             (_, probe) -> probe.orName(member.host().orElseThrow())));
         }
         return probes;
-    }
-
-    /** Selects this node's checks. Skips a target assigned to peers if it is healthy and no peer reports a failure. */
-    private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
-        Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
-        Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
-        shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
-        if (!remaining.equals(local) || !absent.equals(former)) {
-            local = remaining;
-            prober.setTargets(remaining, absent, results::status); // stops the checks that are not in "remaining"
-        }
     }
 
     private void updateConfigured(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, List<ProxyStatus> proxies) {
@@ -235,15 +226,6 @@ final class TargetChecks implements AutoCloseable {
         changed.accept(enabledChecks(configured));
     }
 
-    /** Sets the targets that peers check instead of this node. Takes effect at the next {@link #update}. */
-    void setCheckedByPeers(Map<ProxyTarget, Set<NodeId>> targets) {
-        checkedByPeers = Map.copyOf(targets);
-    }
-
-    Set<NodeId> checkedBy(ProxyTarget target) {
-        return checkedByPeers.getOrDefault(target, Set.of());
-    }
-
     /** Checks a target now. If the target is assigned to peers, the result does not change its status. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target)
@@ -279,14 +261,12 @@ final class TargetChecks implements AutoCloseable {
 
         /** Returns a warning if the target's check connects to a listener of this node. */
         Optional<String> warning(ProxyTarget target, Probe probe) {
-            int port = probe.place().port();
-            return proxies.getOrDefault(probe.place().address(), List.of()).stream()
-                    .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port)))
-                    .filter(_ ->
-                            probe.check().needsPort() && probe.place().zone().isEmpty())
+            Endpoint place = probe.place();
+            return proxies.getOrDefault(place.address(), List.of()).stream()
+                    .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(place.port())))
+                    .filter(_ -> probe.check().needsPort() && place.zone().isEmpty())
                     .findFirst()
-                    .map(Proxy::name)
-                    .map(proxy -> target + ": its checks go to " + probe.place() + ", where proxy " + proxy
+                    .map(proxy -> target + ": its checks go to " + place + ", where proxy " + proxy.name()
                             + " of this node listens: they bypass the data path and reach this host itself or nothing;"
                             + " set another target, another :port of its :health-check, or :type :none");
         }

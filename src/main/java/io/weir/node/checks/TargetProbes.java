@@ -53,6 +53,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
+    /** For each target that peers check instead of this node, the IDs of those peers. */
+    private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
+
     /**
      * The targets that proxies with service discovery had at startup. The node does not wait for the first checks of
      * later targets, because a steady stream of new targets could keep it from becoming ready.
@@ -105,7 +108,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
         try {
             names.update(snapshot.proxies(), snapshot.settings().get());
-            checks.update(snapshot, snapshot.settings().get(), names.remembered(snapshot.proxies()));
+            checks.update(snapshot, names.remembered(snapshot.proxies()), checkedByPeers.keySet());
             updatedFor = results;
         } catch (RuntimeException failed) {
             LOG.error("cannot update the health checks and name lookups; the previous ones continue", failed);
@@ -154,7 +157,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
      */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-        checks.setCheckedByPeers(targets);
+        checkedByPeers = Map.copyOf(targets);
         // Update on another thread, because the caller holds a lock that update() may wait for.
         Thread.ofVirtual().name("weir-check-shares").start(this::update);
     }
@@ -174,7 +177,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     @Override
     public Set<NodeId> checkedBy(ProxyTarget target) {
-        return checks.checkedBy(target);
+        return checkedByPeers.getOrDefault(target, Set.of());
     }
 
     @Override
@@ -187,7 +190,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     public CheckLatencies latencies() {
-        return checks.latencies;
+        return checks.reporter.latencies;
     }
 
     @Override
@@ -200,8 +203,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.unresolved(hosts);
     }
 
+    /** Whether the last lookup of a name found addresses; empty if no target uses the name. */
     public Optional<Boolean> isResolved(String host) {
-        return names.isResolved(host);
+        return names.watch.status(host).map(status -> status.consecutiveFailures() == 0 && !status.isUnresolved());
     }
 
     @Override

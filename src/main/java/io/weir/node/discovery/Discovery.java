@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -67,7 +66,6 @@ public final class Discovery implements AutoCloseable {
     private final Scheduler scheduler = new Scheduler();
     private final Executor fileReader;
     private final Map<String, WatchedSource> watched = new TreeMap<>();
-    private Map<String, Listing> restored = Map.of();
     private Map<String, Duration> hosts = Map.of();
     private boolean isStarted;
     private boolean isClosed;
@@ -76,8 +74,8 @@ public final class Discovery implements AutoCloseable {
     private volatile Map<String, String> problems = Map.of();
     private volatile Optional<String> storageError = Optional.empty();
 
-    /** The target lists that were last saved to disk; empty before the first write. Only {@link #store} uses this. */
-    private Optional<Map<String, Listing>> stored = Optional.empty();
+    /** The target lists that this process last saved to disk. Only {@link #store} uses this. */
+    private Map<String, Listing> stored = Map.of();
 
     private record Configured(Map<String, Duration> sources, AddressRoom room) {}
 
@@ -99,7 +97,7 @@ public final class Discovery implements AutoCloseable {
         this.configuration = configuration;
         this.file = new ListingsFile(store);
         this.clock = clock;
-        this.names = new NameWatch(NameWatch.Sink.NONE, resolver, Optional.empty());
+        this.names = new NameWatch(_ -> {}, resolver, Optional.empty());
     }
 
     /** Uses platform threads, because a blocked read would pin a carrier thread. Idle threads exit by themselves. */
@@ -127,11 +125,7 @@ public final class Discovery implements AutoCloseable {
             file.write(Map.of()); // delete stale lists, so that a later configuration cannot use them
             return Map.of();
         }
-        synchronized (this) {
-            restored = new HashMap<>(file.read());
-            restored.keySet().retainAll(sources);
-        }
-        return load(sources);
+        return load(sources, file.read());
     }
 
     /**
@@ -142,13 +136,17 @@ public final class Discovery implements AutoCloseable {
      * @return the sources that still have no list, each with the reason
      */
     public Map<String, String> load(Collection<String> hostsAndSources) {
+        return load(hostsAndSources, Map.of());
+    }
+
+    private Map<String, String> load(Collection<String> hostsAndSources, Map<String, Listing> restored) {
         List<TargetSource> sources = hostsAndSources.stream()
                 .flatMap(text -> TargetSource.parse(text).stream())
                 .toList();
         if (sources.isEmpty()) {
             return Map.of();
         }
-        List<WatchedSource> fresh = watch(sources);
+        List<WatchedSource> fresh = watch(sources, restored);
         if (!fresh.isEmpty()) {
             await(runningReads(fresh), LOAD_WAIT);
             update();
@@ -171,7 +169,6 @@ public final class Discovery implements AutoCloseable {
         return sources.stream()
                 .flatMap(source -> source.hosts().stream())
                 .flatMap(host -> names.firstLookup(host).stream())
-                .map(CompletionStage::toCompletableFuture)
                 .toList();
     }
 
@@ -184,7 +181,7 @@ public final class Discovery implements AutoCloseable {
     }
 
     /** Watches the sources. Begins to read those that the running configuration does not use yet, and returns them. */
-    private synchronized List<WatchedSource> watch(List<TargetSource> sources) {
+    private synchronized List<WatchedSource> watch(List<TargetSource> sources, Map<String, Listing> restored) {
         if (!isStarted && !isClosed) {
             isStarted = true;
             names.start();
@@ -192,18 +189,17 @@ public final class Discovery implements AutoCloseable {
         }
         List<WatchedSource> fresh = new ArrayList<>();
         for (TargetSource source : sources) {
-            boolean isInUse =
-                    watched.containsKey(source.text()) && configured.sources().containsKey(source.text());
-            Optional<Listing> saved = Optional.ofNullable(restored.get(source.text()));
+            String text = source.text();
+            boolean isInUse = watched.containsKey(text) && sources().containsKey(text);
+            Optional<Listing> saved = Optional.ofNullable(restored.get(text));
             WatchedSource entry = watched.computeIfAbsent(
-                    source.text(), _ -> new WatchedSource(source, UNUSED, saved, configuration, fileReader, resolver));
+                    text, _ -> new WatchedSource(source, UNUSED, saved, configuration, fileReader, resolver));
             entry.neededAt = clock.getAsLong();
             if (!isInUse) {
                 entry.beginReading(clock.getAsLong(), true);
                 fresh.add(entry);
             }
         }
-        restored = Map.of();
         return fresh;
     }
 
@@ -256,20 +252,20 @@ public final class Discovery implements AutoCloseable {
 
     private Optional<String> shortage(String source, int size, Map<String, Listing> lists) {
         AddressRoom room = configured.room();
-        long need = room.need(source, size)
-                + lists.entrySet().stream()
-                        .filter(other -> !other.getKey().equals(source))
-                        .mapToLong(other -> room.need(
-                                other.getKey(), other.getValue().members().size()))
-                        .sum();
+        long need = room.need(source, size);
+        for (Map.Entry<String, Listing> other : lists.entrySet()) {
+            if (!other.getKey().equals(source)) {
+                need += room.need(other.getKey(), other.getValue().members().size());
+            }
+        }
         return need > room.bytes() ? Optional.of(room.shortage(need)) : Optional.empty();
     }
 
     private void store() {
         Map<String, Listing> present = listings;
-        if (!stored.equals(Optional.of(present)) && (stored.isPresent() || !present.isEmpty())) {
+        if (!stored.equals(present)) {
             storageError = file.write(present);
-            stored = storageError.isEmpty() ? Optional.of(present) : stored;
+            stored = storageError.isEmpty() ? present : stored;
         }
     }
 

@@ -87,18 +87,18 @@ final class ListingsFile {
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));
         new TreeMap<>(listings).forEach((source, listing) -> {
             lines.add(SOURCE + source);
-            listing.members()
-                    .forEach(member -> lines.add(member.endpoint() + " " + member.weight() + " " + member.tier()
-                            + member.host().map(host -> " " + host).orElse("")));
+            for (Member member : listing.members()) {
+                String line = member.endpoint() + " " + member.weight() + " " + member.tier();
+                lines.add(line + member.host().map(host -> " " + host).orElse(""));
+            }
         });
         lines.add(LAST_LINE);
         try {
             file.write(lines);
             return Optional.empty();
         } catch (IOException failed) {
-            return Optional.of(
-                    "cannot write " + file.path() + " (" + failed.getMessage()
-                            + "), so a restart could lose the discovered targets: free some disk space, and let weir's user write to its directory");
+            return Optional.of("cannot write " + file.path() + " (" + failed.getMessage() + "), so a restart could lose"
+                    + " the discovered targets: free some disk space, and let weir's user write to its directory");
         }
     }
 }

@@ -162,7 +162,7 @@ final class WatchedSource {
         return resolver.services(source.location()).thenApply(answer -> switch (answer) {
             case ServiceAnswer.Found found -> new Reading.Found(Entries.ofServices(found.services(), before));
             case ServiceAnswer.Failed failed ->
-                new Reading.Failed("cannot get the SRV records of " + source.location() + " (" + failed.why()
+                new Reading.Failed("cannot get the SRV records of " + source.location() + " (" + failed.error()
                         + "): check the name and the DNS server");
         });
     }

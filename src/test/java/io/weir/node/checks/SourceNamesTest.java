@@ -52,8 +52,8 @@ class SourceNamesTest {
     }
 
     private static CompletableFuture<Answer> answer(List<String> addresses) {
-        Result failed = new Result.Failed("no DNS server answered in time");
-        Result found = new Result.Found(addresses.stream().map(IpAddress::parse).toList(), List.of());
+        Result failed = Result.failed("no DNS server answered in time");
+        Result found = new Result(addresses.stream().map(IpAddress::parse).toList(), List.of(), "", false);
         return CompletableFuture.completedFuture(new Answer(addresses.isEmpty() ? failed : found, failed));
     }
 

@@ -3,7 +3,6 @@ package io.weir.node.checks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.metrics.CheckLatencies;
 import io.weir.api.Operations;
 import io.weir.api.TargetHealth;
 import io.weir.config.ConfigFile;
@@ -117,7 +116,7 @@ class TargetProbesTest {
     @Test
     void the_error_type_decides_whether_a_failed_check_is_blamed_on_this_host() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
-        EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
+        EngineReporter reporter = new EngineReporter(engine);
         HealthTrack unhealthy =
                 new HealthTrack(HealthCheck.DEFAULT, HealthTrack.Status.UNHEALTHY, 0, 1, OptionalLong.of(0));
         ProxyTarget unreachable = new ProxyTarget("web", endpoint(LIVE));
@@ -335,12 +334,12 @@ class TargetProbesTest {
     }
 
     private CompletableFuture<Answer> answer(String host) {
-        Result nothing = new Result.Nothing("no such name");
+        Result nothing = Result.nothing("no such name");
         List<IpAddress> found = records.getOrDefault(host, List.of()).stream()
                 .map(IpAddress::parse)
                 .toList();
         return CompletableFuture.completedFuture(
-                new Answer(found.isEmpty() ? nothing : new Result.Found(found, List.of()), nothing));
+                new Answer(found.isEmpty() ? nothing : new Result(found, List.of(), "", false), nothing));
     }
 
     private List<TargetStatus> targets() {

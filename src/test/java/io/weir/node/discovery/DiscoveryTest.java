@@ -58,8 +58,8 @@ class DiscoveryTest {
         public CompletableFuture<Answer> resolve(String host) {
             Result v4 = Optional.ofNullable(hosts.get(host))
                     .map(address -> NameResolver.of(List.of(IpAddress.parse(address)), ""))
-                    .orElse(new Result.Failed("down"));
-            return CompletableFuture.completedFuture(new Answer(v4, new Result.Nothing("none")));
+                    .orElse(Result.failed("down"));
+            return CompletableFuture.completedFuture(new Answer(v4, Result.nothing("none")));
         }
 
         @Override
