@@ -37,11 +37,6 @@ public final class CliJson {
         T parse(JsonParser parser) throws IOException;
     }
 
-    /** Parses a large response without building its JSON tree. */
-    public interface BodyReader<T> {
-        T read(byte[] body) throws IOException;
-    }
-
     private CliJson() {}
 
     public static String write(Object view) {

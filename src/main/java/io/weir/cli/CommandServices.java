@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Everything that commands need from the host, so that tests can replace it. Methods throw {@link CommandFailure}. */
 public interface CommandServices {
@@ -28,6 +29,11 @@ public interface CommandServices {
     /** The value of an environment variable. A blank one counts as unset, because scripts often pass empty values. */
     default Optional<String> nonBlank(String variable) {
         return environment(variable).filter(value -> !value.isBlank());
+    }
+
+    /** The value of an option, or else of the environment variable that gives its default. */
+    default Optional<Path> pathOr(@Nullable Path option, String variable) {
+        return option == null ? nonBlank(variable).map(Path::of) : Optional.of(option);
     }
 
     /** Asks the user a question in the terminal. Returns the answer; empty without a terminal. */

@@ -3,7 +3,6 @@ package io.weir.cli.client;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import java.nio.file.Path;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
@@ -13,10 +12,10 @@ public final class FileArgument {
     private @Nullable Path file;
 
     /** Returns this argument, or else the value of -c. Throws if the two name different files. */
-    public Optional<Path> or(@Nullable Path option) {
+    public @Nullable Path or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),
                 "one configuration at a time: " + file + ", or -c " + option);
-        return Optional.ofNullable(file == null ? option : file);
+        return file == null ? option : file;
     }
 }

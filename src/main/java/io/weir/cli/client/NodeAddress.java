@@ -15,7 +15,6 @@ import io.weir.model.NodeLocation;
 import io.weir.model.PortRange;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -32,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The address of a node's admin API, with the credentials for it.
@@ -59,18 +59,21 @@ public record NodeAddress(
      */
     public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
         Optional<Path> config = options.config(services);
-        Optional<URI> named = options.url(services).map(NodeAddress::parse);
+        Optional<URI> named = Optional.ofNullable(options.url)
+                .or(() -> services.nonBlank("WEIR_URL"))
+                .map(NodeAddress::parse);
         Optional<NodeLocation> file = config.flatMap(path -> locate(path, named.isPresent(), services, note));
         Optional<AdminApi> api = file.map(NodeLocation::adminApi);
         URI url = named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT)));
         // There is no command-line option for the key, because all local users can read command lines.
-        Optional<String> key = options.keyFile(services)
+        Optional<String> key = services.pathOr(options.keyFile, "WEIR_KEY_FILE")
                 .map(NodeAddress::read)
                 .or(() -> services.nonBlank("WEIR_KEY")
                         .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
                 .or(() -> api.flatMap(NodeAddress::key));
-        Optional<SSLContext> trust =
-                options.caFile(services).map(TrustedCertificates::signedBy).or(() -> api.flatMap(NodeAddress::trust));
+        Optional<SSLContext> trust = services.pathOr(options.caFile, "WEIR_CA_FILE")
+                .map(TrustedCertificates::signedBy)
+                .or(() -> api.flatMap(NodeAddress::trust));
         Optional<String> whyDisabled = api.filter(settings -> named.isEmpty() && !settings.enabled())
                 .map(_ -> config.orElseThrow() + " does not enable the admin API: set :admin-api {:enabled true} under"
                         + " :settings, or name a node with --url");
@@ -113,14 +116,12 @@ public record NodeAddress(
 
     /** Throws {@link CommandFailure} if the configuration file and the option --pin-path name different paths. */
     public static void requirePinPath(
-            Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
-        file.flatMap(config -> locate(config, false, services, note))
-                .map(NodeLocation::pinPath)
-                .filter(configured -> !configured.equals(option.normalize()))
-                .ifPresent(configured -> {
-                    throw CommandFailure.usage("one data path at a time: --pin-path " + option
-                            + ", or the pin path in the -c file, " + configured);
-                });
+            Path option, @Nullable Path file, CommandServices services, Consumer<String> note) {
+        Optional<NodeLocation> node = file == null ? Optional.empty() : locate(file, false, services, note);
+        if (node.isPresent() && !node.get().pinPath().equals(option.normalize())) {
+            throw CommandFailure.usage("one data path at a time: --pin-path " + option
+                    + ", or the pin path in the -c file, " + node.get().pinPath());
+        }
     }
 
     private static URI parse(String text) {
@@ -181,25 +182,6 @@ public record NodeAddress(
         return key;
     }
 
-    /** A TCP handshake timeout. Java's own exception does not distinguish it from a read timeout. */
-    private static final class ConnectTimeoutException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        ConnectTimeoutException(SocketTimeoutException cause) {
-            super(cause);
-        }
-    }
-
-    /** Connects. If the handshake times out, the exception lets {@link #unreachable} report that. */
-    static HttpURLConnection connected(HttpURLConnection http) throws IOException {
-        try {
-            http.connect();
-            return http;
-        } catch (SocketTimeoutException timedOut) {
-            throw new ConnectTimeoutException(timedOut);
-        }
-    }
-
     /** Turns an error response of the admin API into a message and an exit code. */
     CommandFailure refusal(int status, ErrorView error) {
         String message = error.error().isEmpty() ? "HTTP " + status : error.error();
@@ -225,15 +207,12 @@ public record NodeAddress(
         return lines.isEmpty() ? List.of(message) : lines;
     }
 
-    CommandFailure unreachable(IOException failed) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + reason(failed), failed);
+    CommandFailure unreachable(String reason, IOException cause) {
+        return new CommandFailure(ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + reason, cause);
     }
 
-    private String reason(IOException failed) {
+    String reason(IOException failed) {
         return switch (failed) {
-            case ConnectTimeoutException _ ->
-                "no response within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
                 "it accepted the connection, but did not respond within " + NodeClient.RESPONSE_TIMEOUT.toSeconds()
                         + " s";

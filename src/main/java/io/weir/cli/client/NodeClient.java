@@ -4,9 +4,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.weir.admin.HttpError.ErrorView;
+import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.StatusRoutes.ReadyView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
+import io.weir.cli.ConnectionParser;
 import io.weir.cli.ViewReader;
 import java.io.BufferedInputStream;
 import java.io.BufferedReader;
@@ -21,6 +23,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -34,6 +37,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. This class uses
@@ -42,7 +46,7 @@ import javax.net.ssl.SSLSocketFactory;
 public final class NodeClient {
 
     private static final String API = "/api/v1/";
-    static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     /** The response timeout. It allows for a request that has to wait for the slowest possible health check. */
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(75);
@@ -52,8 +56,6 @@ public final class NodeClient {
     private final NodeAddress address;
     private final FrozenNodeDetector frozenNodes;
     private final Optional<SSLSocketFactory> tls;
-
-    private record Response(int status, byte[] body) {}
 
     /** @throws CommandFailure if there is no admin API to call */
     public NodeClient(NodeAddress address) {
@@ -75,11 +77,41 @@ public final class NodeClient {
 
     /** @param path the part of the URL after {@code /api/v1/} */
     public JsonNode get(String path) {
-        return json(send("GET", API + path, Optional.empty()));
+        return send("GET", path).json();
     }
 
     public <T extends Record> T get(String path, Class<T> view) {
         return ViewReader.read(get(path), view);
+    }
+
+    /** Sends a GET request. Returns empty if the node answers 404. */
+    public Optional<JsonNode> find(String path) {
+        Response response = send("GET", path);
+        return response.isNotFound() ? Optional.empty() : Optional.of(response.json());
+    }
+
+    public JsonNode post(String path) {
+        return send("POST", path).json();
+    }
+
+    public JsonNode post(String path, Map<String, ?> body) {
+        return send("POST", path, body).json();
+    }
+
+    public JsonNode put(String path) {
+        return send("PUT", path).json();
+    }
+
+    public JsonNode delete(String path) {
+        return send("DELETE", path).json();
+    }
+
+    public Response send(String method, String path) {
+        return send(method, path, null);
+    }
+
+    public Response send(String method, String path, @Nullable Map<String, ?> body) {
+        return watched(!method.equals("GET"), () -> receive(open(method, API + path, body), _ -> {}));
     }
 
     /** Sends a GET without waiting for the response, so that requests can overlap. */
@@ -89,7 +121,14 @@ public final class NodeClient {
 
     /** Sends a GET, and parses the response on another thread as it arrives. The supplier waits for the result. */
     public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
-        CompletableFuture<T> result = inBackground(() -> watched(false, () -> parse(API + path, parsing)));
+        CompletableFuture<T> result = inBackground(() -> {
+            HttpURLConnection http = open("GET", API + path, null);
+            try {
+                return CliJson.read(body(http), parsing);
+            } catch (JsonProcessingException notJson) {
+                throw withoutJson(http.getResponseCode());
+            }
+        });
         return () -> join(result);
     }
 
@@ -97,26 +136,17 @@ public final class NodeClient {
         return getAsync(path, parser -> ViewReader.parse(parser, view));
     }
 
-    private <T> T parse(String path, CliJson.Parsing<T> parsing) throws IOException {
-        HttpURLConnection http = NodeAddress.connected(request("GET", path, 0));
-        try {
-            return CliJson.read(body(http), parsing);
-        } catch (JsonProcessingException notJson) {
-            throw notWeir("HTTP " + http.getResponseCode() + " without JSON");
-        }
-    }
-
     /** @throws CommandFailure if the node refuses the request */
     private InputStream body(HttpURLConnection http) throws IOException {
         if (http.getResponseCode() >= 400) {
-            InputStream error = http.getErrorStream();
-            throw refusal(new Response(http.getResponseCode(), error == null ? new byte[0] : error.readAllBytes()));
+            throw receive(http, _ -> {}).refusal();
         }
         return http.getInputStream();
     }
 
-    private static <T> CompletableFuture<T> inBackground(Supplier<T> request) {
-        return CompletableFuture.supplyAsync(request, Thread.ofPlatform().daemon()::start);
+    private <T> CompletableFuture<T> inBackground(Callable<T> request) {
+        return CompletableFuture.supplyAsync(
+                () -> watched(false, request), Thread.ofPlatform().daemon()::start);
     }
 
     private static <T> T join(CompletableFuture<T> request) {
@@ -132,77 +162,79 @@ public final class NodeClient {
         private final CompletableFuture<Response> response;
 
         private Pending(String path) {
-            this.response =
-                    inBackground(() -> watched(false, () -> exchange("GET", path, Optional.empty(), prefix::complete)));
+            this.response = inBackground(() -> receive(open("GET", path, null), prefix::complete));
             response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
-        /** Waits for the response, and returns whether its status is 404. */
-        public boolean isNotFound() {
-            return join(response).status() == 404;
-        }
-
-        public JsonNode json() {
-            return NodeClient.this.json(join(response));
-        }
-
-        public <T> T read(CliJson.BodyReader<T> reader) {
-            Response whole = join(response);
-            if (whole.status() >= 400) {
-                throw refusal(whole);
-            }
-            try {
-                return reader.read(whole.body());
-            } catch (IOException notJson) {
-                throw notWeir("HTTP " + whole.status() + " without JSON");
-            }
+        public Response await() {
+            return join(response);
         }
 
         /** Returns a top-level string field. Waits for the whole response only if the first bytes lack the field. */
         public Optional<String> peek(String field) {
-            return CliJson.peek(prefix.join(), field)
-                    .or(() -> CliJson.peek(join(response).body(), field));
+            return CliJson.peek(prefix.join(), field).or(() -> CliJson.peek(await().body, field));
         }
     }
 
-    /** Sends a GET request. Returns empty if the node answers 404. */
-    public Optional<JsonNode> find(String path) {
-        Response response = send("GET", API + path, Optional.empty());
-        return response.status() == 404 ? Optional.empty() : Optional.of(json(response));
-    }
+    /** A complete response. The methods that read its body throw if the node has refused the request. */
+    public final class Response {
+        private final int status;
+        private final byte[] body;
 
-    public JsonNode post(String path) {
-        return json(send("POST", API + path, Optional.empty()));
-    }
+        private Response(int status, byte[] body) {
+            this.status = status;
+            this.body = body;
+        }
 
-    public JsonNode post(String path, Map<String, ?> body) {
-        return json(send("POST", API + path, Optional.of(body)));
-    }
+        public boolean isNotFound() {
+            return status == 404;
+        }
 
-    /**
-     * Sends a POST. Returns empty if the node answers that the change was already made (error code "not-now"). The HTTP
-     * status is not enough to detect this, because other errors, such as a full table, have the same status.
-     */
-    public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
-        return unless("not-now", send("POST", API + path, Optional.of(body)));
-    }
+        public JsonNode json() {
+            if (status >= 400) {
+                throw refusal();
+            }
+            return parsed();
+        }
 
-    /** Sends a request without a body. Returns empty if the node refuses it with the given error code. */
-    public Optional<JsonNode> callUnless(String code, String method, String path) {
-        return unless(code, send(method, API + path, Optional.empty()));
-    }
+        /** Returns empty for a refusal with this error code. The HTTP status alone does not identify an error. */
+        public Optional<JsonNode> unless(String code) {
+            return status >= 400 && error().code().equals(code) ? Optional.empty() : Optional.of(json());
+        }
 
-    private Optional<JsonNode> unless(String code, Response response) {
-        boolean isExpected = response.status() >= 400 && error(response).code().equals(code);
-        return isExpected ? Optional.empty() : Optional.of(json(response));
-    }
+        public List<ConnectionView> connections() {
+            if (status >= 400) {
+                throw refusal();
+            }
+            try {
+                return ConnectionParser.page(body);
+            } catch (IOException notJson) {
+                throw withoutJson(status);
+            }
+        }
 
-    public JsonNode put(String path) {
-        return json(send("PUT", API + path, Optional.empty()));
-    }
+        private JsonNode parsed() {
+            if (status == 401 && body.length == 0) {
+                return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
+            }
+            try {
+                JsonNode json = CliJson.read(body);
+                if (json.isContainerNode()) {
+                    return json;
+                }
+            } catch (IOException notJson) {
+                // Fall through to the error below.
+            }
+            throw withoutJson(status);
+        }
 
-    public JsonNode put(String path, Map<String, ?> body) {
-        return json(send("PUT", API + path, Optional.of(body)));
+        private ErrorView error() {
+            return ViewReader.read(parsed(), ErrorView.class);
+        }
+
+        private CommandFailure refusal() {
+            return address.refusal(status, error());
+        }
     }
 
     /**
@@ -214,8 +246,7 @@ public final class NodeClient {
     }
 
     private boolean readEvents(String path, Predicate<JsonNode> reader) throws IOException {
-        HttpURLConnection http = NodeAddress.connected(request("POST", API + path, 0));
-        http.getOutputStream().close();
+        HttpURLConnection http = open("POST", API + path, null);
         BufferedReader lines = new BufferedReader(new InputStreamReader(body(http), StandardCharsets.UTF_8));
         try {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -233,40 +264,21 @@ public final class NodeClient {
         }
     }
 
-    public JsonNode delete(String path) {
-        return json(send("DELETE", API + path, Optional.empty()));
-    }
-
-    private JsonNode json(Response response) {
-        if (response.status() >= 400) {
-            throw refusal(response);
-        }
-        return parsed(response);
-    }
-
-    private ErrorView error(Response response) {
-        return ViewReader.read(parsed(response), ErrorView.class);
-    }
-
     /** Asks whether the node is ready. This request needs no API key. */
     public ReadyView ready() {
-        Response response = send("GET", "/ready", Optional.empty());
-        if (response.status() != 200) {
-            ErrorView error = error(response);
+        Response response = watched(false, () -> receive(open("GET", "/ready", null), _ -> {}));
+        if (response.status != 200) {
+            ErrorView error = response.error();
             if (!error.code().equals("not-ready")) {
-                throw refusal(response);
+                throw response.refusal();
             }
             return new ReadyView(false, error.error());
         }
-        ReadyView ready = ViewReader.read(parsed(response), ReadyView.class);
+        ReadyView ready = ViewReader.read(response.json(), ReadyView.class);
         if (!ready.ready()) {
             throw notWeir("its response does not report readiness");
         }
         return ready;
-    }
-
-    private Response send(String method, String path, Optional<Map<String, ?>> body) {
-        return watched(!method.equals("GET"), () -> exchange(method, path, body, _ -> {}));
     }
 
     /** Runs a request, and fails if the node is unreachable or frozen. */
@@ -274,7 +286,7 @@ public final class NodeClient {
         try {
             return frozenNodes.await(request, this::probeTimesOut, () -> frozen(isChange));
         } catch (IOException failed) {
-            throw address.unreachable(failed);
+            throw address.unreachable(address.reason(failed), failed);
         }
     }
 
@@ -294,21 +306,31 @@ public final class NodeClient {
     }
 
     private CommandFailure frozen(boolean isChange) {
-        return CommandFailure.unreachable("the node at " + address.url()
+        return CommandFailure.unreachable("the node at " + address
                 + " accepted the connection but does not respond: its process is stopped or hangs; see its log, or restart it"
                 + (isChange ? ". The request may still take effect when the node resumes" : ""));
     }
 
-    /** Sends a request. The callback {@code prefix} gets the first bytes of the response as soon as they arrive. */
-    private Response exchange(String method, String path, Optional<Map<String, ?>> body, Consumer<byte[]> prefix)
-            throws IOException {
-        byte[] content = body.map(CliJson::write).orElse("").getBytes(StandardCharsets.UTF_8);
-        HttpURLConnection http = NodeAddress.connected(request(method, path, content.length));
+    /** Connects and sends a request. */
+    private HttpURLConnection open(String method, String path, @Nullable Map<String, ?> body) throws IOException {
+        byte[] content = body == null ? new byte[0] : CliJson.write(body).getBytes(StandardCharsets.UTF_8);
+        HttpURLConnection http = request(method, path, content.length);
+        try {
+            http.connect();
+        } catch (SocketTimeoutException timedOut) { // a read timeout has the same type, but needs another message
+            throw address.unreachable(
+                    "no response within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?", timedOut);
+        }
         if (http.getDoOutput()) {
             try (OutputStream out = http.getOutputStream()) {
                 out.write(content);
             }
         }
+        return http;
+    }
+
+    /** Reads a response. The callback {@code prefix} gets its first bytes as soon as they arrive. */
+    private Response receive(HttpURLConnection http, Consumer<byte[]> prefix) throws IOException {
         int status = http.getResponseCode();
         try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
             InputStream whole = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
@@ -342,28 +364,13 @@ public final class NodeClient {
         return http;
     }
 
-    private JsonNode parsed(Response response) {
-        if (response.status() == 401 && response.body().length == 0) {
-            return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
-        }
-        try {
-            JsonNode json = CliJson.read(response.body());
-            if (json.isContainerNode()) {
-                return json;
-            }
-        } catch (IOException notJson) {
-            // Fall through to the error below.
-        }
-        throw notWeir("HTTP " + response.status() + " without JSON");
+    private CommandFailure withoutJson(int status) {
+        return notWeir("HTTP " + status + " without JSON");
     }
 
     private CommandFailure notWeir(String reason) {
-        return CommandFailure.unreachable("the server at " + address.url() + " is not a Weir node (" + reason
-                + "): name the node with --url or -c");
-    }
-
-    private CommandFailure refusal(Response response) {
-        return address.refusal(response.status(), error(response));
+        return CommandFailure.unreachable(
+                "the server at " + address + " is not a Weir node (" + reason + "): name the node with --url or -c");
     }
 
     /** Builds a path from segments, which may contain any character. */

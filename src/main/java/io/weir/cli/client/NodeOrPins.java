@@ -5,20 +5,14 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.model.Settings;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of a command that calls a node's admin API, or else reads the pinned BPF maps directly. */
-public final class NodeOrPins {
-
-    @Mixin
-    private final NodeOptions node = new NodeOptions();
+public final class NodeOrPins extends NodeOptions {
 
     @Option(
             names = "--pin-path",
@@ -31,21 +25,27 @@ public final class NodeOrPins {
 
     /** Selects the configuration file to validate. Throws if the option -c names a different file. */
     public void config(FileArgument argument) {
-        node.config(argument);
+        config = argument.or(config);
         checksFile = true;
     }
 
-    public Optional<Path> config(CommandServices services) {
-        return node.config(services);
+    public boolean hasPinPath() {
+        return pins != null;
     }
 
-    /** Returns the names of the options that the user has set, except -c. */
-    public List<String> given() {
-        List<String> given = new ArrayList<>(node.given());
-        if (pins != null) {
-            given.add("--pin-path");
+    /** Returns the name of the first of these options that the user has set, except -c. */
+    public Optional<String> firstGiven() {
+        return pins != null && apiOption().isEmpty() ? Optional.of("--pin-path") : apiOption();
+    }
+
+    private Optional<String> apiOption() {
+        if (url != null) {
+            return Optional.of("--url");
         }
-        return given;
+        if (keyFile != null) {
+            return Optional.of("--key-file");
+        }
+        return caFile == null ? Optional.empty() : Optional.of("--ca-file");
     }
 
     /**
@@ -61,16 +61,16 @@ public final class NodeOrPins {
             Function<Path, T> fromPins,
             Consumer<String> note) {
         if (pins != null) {
-            if (!node.given().isEmpty()) {
-                throw CommandFailure.usage(node.given().getFirst()
+            if (apiOption().isPresent()) {
+                throw CommandFailure.usage(apiOption().get()
                         + " and --pin-path cannot be combined: --pin-path does not use the admin API");
             }
             if (!checksFile) {
-                NodeAddress.requirePinPath(pins, node.givenConfig(), services, note);
+                NodeAddress.requirePinPath(pins, config, services, note);
             }
             return fromPins.apply(pins);
         }
-        NodeAddress address = NodeAddress.of(node, services, note);
+        NodeAddress address = NodeAddress.of(this, services, note);
         try {
             return fromNode.apply(new NodeClient(address));
         } catch (CommandFailure failed) {

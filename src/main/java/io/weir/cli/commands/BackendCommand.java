@@ -13,7 +13,6 @@ import io.weir.model.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -58,7 +57,7 @@ final class BackendCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        Path config = RunOptions.config(Optional.ofNullable(given), services());
+        Path config = RunOptions.config(given, services());
         Desired desired = services().served(services().load(config).desired(), config);
         Proxy proxy = desired.proxies().stream()
                 .filter(one -> one.name().equals(name))

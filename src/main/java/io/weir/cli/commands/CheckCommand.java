@@ -10,6 +10,7 @@ import io.weir.model.Desired;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,10 +42,8 @@ final class CheckCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        if (!diff && (isJson() || !source.given().isEmpty())) {
-            String option = isJson() ? "--json" : source.given().getFirst();
-            throw CommandFailure.usage(option + " requires --diff");
-        }
+        Optional<String> option = isJson() ? Optional.of("--json") : source.firstGiven();
+        option.ifPresent(name -> CommandFailure.refuseIf(!diff, name + " requires --diff"));
         source.config(file);
         Path config = source.config(services()).orElse(RunOptions.DEFAULT_CONFIG);
         Configuration configuration = services().check(config);

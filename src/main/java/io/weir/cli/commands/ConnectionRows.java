@@ -5,7 +5,6 @@ import io.weir.admin.routes.ConnectionRoutes;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.admin.routes.ConnectionRoutes.FailedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
-import io.weir.cli.ConnectionParser;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -58,7 +57,7 @@ final class ConnectionRows {
         boolean isCompact = limit > PAGE_SIZE && !printer.isJson();
         Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
         NodeClient.Pending page = listing.request(node, filter, limit);
-        if (isCompact && page.isNotFound()) {
+        if (isCompact && page.await().isNotFound()) {
             // An older node lacks this path. If the 404 means an unknown proxy, the next request reports that.
             listing = Listing.FULL;
             page = listing.request(node, filter, limit);
@@ -69,15 +68,15 @@ final class ConnectionRows {
             String after = page.peek("next").orElse(null);
             NodeClient.Pending next =
                     after != null && left > 0 ? listing.request(node, filter.with("after", after), left) : null;
-            page = print(page, printer) ? next : null;
+            page = print(page.await(), printer) ? next : null;
         }
     }
 
-    private static boolean print(NodeClient.Pending page, ConnectionPrinter printer) {
+    private static boolean print(NodeClient.Response page, ConnectionPrinter printer) {
         if (printer.isJson()) {
             return printer.printJson(ViewReader.read(page.json(), RawPage.class).connections());
         }
-        List<ConnectionView> rows = page.read(ConnectionParser::page);
+        List<ConnectionView> rows = page.connections();
         // Print a compact page in parts, so that the column widths do not depend on the path that the node supports.
         // An empty page still prints the heading.
         int start = 0;

@@ -79,13 +79,13 @@ final class ConnectionsCommand extends PrintingCommand {
     private void validateOptions() {
         refuseIf(limit != null && limit < 1, "--limit must be at least 1, not " + limit);
         refuseIf(
-                failed && (delete || source.given().contains("--pin-path")),
+                failed && (delete || source.hasPinPath()),
                 "--failed needs a node, and cannot be combined with --delete or --pin-path");
         refuseIf(!delete && (all || yes), (all ? "--all" : "--yes") + " requires --delete");
         refuseIf(
                 delete && limit != null, "--limit and --delete cannot be combined: all matching connections are ended");
         refuseIf(
-                delete && source.given().contains("--pin-path"),
+                delete && source.hasPinPath(),
                 "--pin-path and --delete cannot be combined: only a running node can end connections");
     }
 

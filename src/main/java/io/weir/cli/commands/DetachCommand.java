@@ -10,7 +10,6 @@ import io.weir.model.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -53,13 +52,10 @@ final class DetachCommand extends Subcommand {
     /** @throws CommandFailure if -c and --pin-path disagree, or the file's pin path cannot be determined */
     private Path path() {
         if (pins != null) {
-            NodeAddress.requirePinPath(pins, Optional.ofNullable(config), services(), this::note);
+            NodeAddress.requirePinPath(pins, config, services(), this::note);
             return pins;
         }
-        return Optional.ofNullable(config)
-                .or(() -> services().nonBlank("WEIR_CONFIG").map(Path::of))
-                .map(this::pinPath)
-                .orElse(Settings.DEFAULT.pinPath());
+        return services().pathOr(config, "WEIR_CONFIG").map(this::pinPath).orElse(Settings.DEFAULT.pinPath());
     }
 
     /**

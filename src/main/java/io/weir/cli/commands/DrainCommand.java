@@ -80,11 +80,10 @@ final class DrainCommand extends NodeCommand {
         if (timeout != null) {
             request.put("timeout-ms", timeout * 1000L);
         }
+        NodeClient.Response response = node.send("POST", "drains", request);
         JsonNode started = wait || ifNeeded
-                ? node.postUnlessDone("drains", request)
-                        .map(this::filterByProxy)
-                        .orElseGet(() -> drains(node))
-                : filterByProxy(node.post("drains", request));
+                ? response.unless("not-now").map(this::filterByProxy).orElseGet(() -> drains(node))
+                : filterByProxy(response.json());
         if (!wait) {
             print(started);
             return ExitCode.DONE;

@@ -107,8 +107,9 @@ final class HealthCommand extends NodeCommand {
             request.putAll(Map.of("proxy", proxy, "target", target.toString()));
             return printResult(node.post("checks", request));
         }
-        JsonNode response =
-                force == null ? node.get(NodeClient.path("health", proxy)) : node.put(path, Map.of("status", force));
+        JsonNode response = force == null
+                ? node.get(NodeClient.path("health", proxy))
+                : node.send("PUT", path, Map.of("status", force)).json();
         JsonNode all = TargetRow.json(List.of(response));
         JsonNode rows = ViewReader.filter(
                 all, TargetHealthView.class, row -> row.targetId().equals(target.toString()));

@@ -51,8 +51,8 @@ final class ReloadCommand extends PrintingCommand {
             // Discard warnings about the configuration file, because the reload itself reports the file's errors.
             return node.read(services(), this::reloadByApi, this::signal, _ -> {});
         } catch (CommandFailure failed) {
-            boolean hasExplicitNode =
-                    !node.given().isEmpty() || services().nonBlank("WEIR_URL").isPresent();
+            boolean hasExplicitNode = node.firstGiven().isPresent()
+                    || services().nonBlank("WEIR_URL").isPresent();
             if (reloadSent || hasExplicitNode) {
                 throw failed;
             }

@@ -63,7 +63,7 @@ final class RunOptions {
 
     /** Uses the positional argument as the configuration file. Throws if -c names a different file. */
     void config(FileArgument argument) {
-        config = argument.or(config).orElse(null);
+        config = argument.or(config);
     }
 
     /** Whether there is a configuration to run, either from the options or in the default file. */
@@ -77,33 +77,32 @@ final class RunOptions {
 
     /** @throws CommandFailure if the options or the file are invalid, or the configuration cannot be run */
     RunRequest request(CommandServices services) {
-        Optional<Path> file =
-                interfaces.isEmpty() ? Optional.of(config == null ? DEFAULT_CONFIG : config) : Optional.empty();
-        Configuration configuration = file.isPresent() ? fromFile(services, file.get()) : fromFlags(services);
-        Desired desired = configuration.desired();
-        Desired wanted =
-                stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired;
-        return new RunRequest(wanted, file, stats, watch, configuration.warnings());
-    }
-
-    private Configuration fromFile(CommandServices services, Path file) {
+        if (!interfaces.isEmpty()) {
+            return request(fromFlags(services), Optional.empty(), List.of());
+        }
+        Path file = config == null ? DEFAULT_CONFIG : config;
         refuseIf(port != null || target != null, "-p and -t need an interface: add -i IFACE");
         Configuration configuration = services.loadForStart(file);
         CommandFailure.refuseIfAny(configuration.refusals());
         configuration.requireUsableFiles();
-        return configuration;
+        return request(configuration.desired(), Optional.of(file), configuration.warnings());
     }
 
-    private Configuration fromFlags(CommandServices services) {
+    private RunRequest request(Desired desired, Optional<Path> file, List<String> warnings) {
+        Desired wanted =
+                stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired;
+        return new RunRequest(wanted, file, stats, watch, warnings);
+    }
+
+    private Desired fromFlags(CommandServices services) {
         refuseIf(config != null, "-c and -i cannot be combined: a file names its own interfaces");
         refuseIf(watch, "--watch and -i cannot be combined: there is no file to watch");
-        Desired desired = services.fromFlags(
+        return services.fromFlags(
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
-        return new Configuration(desired, List.of(), List.of(), List.of(), List::of);
     }
 
     /** The configuration file from the command line, from WEIR_CONFIG, or the default, in that order. */
-    static Path config(Optional<Path> given, CommandServices services) {
-        return given.or(() -> services.nonBlank("WEIR_CONFIG").map(Path::of)).orElse(DEFAULT_CONFIG);
+    static Path config(@Nullable Path given, CommandServices services) {
+        return services.pathOr(given, "WEIR_CONFIG").orElse(DEFAULT_CONFIG);
     }
 }

@@ -66,12 +66,13 @@ final class TargetCommand extends NodeCommand {
     }
 
     private JsonNode addIfNeeded(NodeClient node, String path) {
-        return node.callUnless("duplicate-name", "POST", path)
+        return node.send("POST", path)
+                .unless("duplicate-name")
                 .orElseGet(() -> weight == null ? unchanged(proxy + " already has " + target) : node.put(path));
     }
 
     private JsonNode removeIfNeeded(NodeClient node, String path) {
-        return node.callUnless("unknown-target", "DELETE", path).orElseGet(() -> {
+        return node.send("DELETE", path).unless("unknown-target").orElseGet(() -> {
             requirePort(node);
             return unchanged("the :default-target of " + proxy + " has no " + target);
         });

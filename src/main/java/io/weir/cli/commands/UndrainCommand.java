@@ -30,11 +30,11 @@ final class UndrainCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        String path = NodeClient.path("drains", target)
-                + QueryString.of("proxy", proxy).text();
+        QueryString query = QueryString.of("proxy", proxy);
+        NodeClient.Response response = node.send("DELETE", NodeClient.path("drains", target) + query.text());
         JsonNode done = ifNeeded
-                ? node.callUnless("not-now", "DELETE", path).orElseGet(() -> unchanged(target + " is not drained"))
-                : node.delete(path);
+                ? response.unless("not-now").orElseGet(() -> unchanged(target + " is not drained"))
+                : response.json();
         return showMessage(done);
     }
 }

@@ -69,7 +69,7 @@ class NodeClientTest {
 
         assertThat(page.peek("next")).contains("there");
         assertThat(peeked.complete(null)).isTrue();
-        assertThat(page.json().path("connections")).hasSize(1001);
+        assertThat(page.await().json().path("connections")).hasSize(1001);
     }
 
     @Test
@@ -133,7 +133,8 @@ class NodeClientTest {
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");
         });
 
-        assertThatThrownBy(() -> client.postUnlessDone("drains", Map.of())).hasMessage("the table is full");
+        assertThatThrownBy(() -> client.send("POST", "drains", Map.of()).unless("not-now"))
+                .hasMessage("the table is full");
     }
 
     private static void isUnreachable(CommandFailure failure) {
@@ -150,7 +151,7 @@ class NodeClientTest {
         assertThatThrownBy(() -> client.get("status"))
                 .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable)
                 .hasMessageEndingWith("its process is stopped or hangs; see its log, or restart it");
-        assertThatThrownBy(() -> client.getAsync("status").json()).hasMessageContaining("stopped or hangs");
+        assertThatThrownBy(() -> client.getAsync("status").await().json()).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.stream("trace", _ -> true)).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.post("reload")).hasMessageContaining("may still take effect");
         assertThat(thawed.complete(null)).isTrue();
