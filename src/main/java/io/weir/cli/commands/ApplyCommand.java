@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -25,8 +24,7 @@ final class ApplyCommand extends TextCommand {
     private boolean restore;
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         apply(node, file, file.toString(), restore);
-        return ExitCode.DONE;
     }
 }

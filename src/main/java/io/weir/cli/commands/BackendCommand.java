@@ -4,7 +4,6 @@ package io.weir.cli.commands;
 import static io.weir.linux.net.NetworkLink.MAX_MTU;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
 import io.weir.model.Cidr;
@@ -56,7 +55,7 @@ final class BackendCommand extends PrintingCommand {
     record ScriptView(String unitName, String unit, List<String> commands) {}
 
     @Override
-    public Integer call() {
+    void run() {
         Path config = RunOptions.config(given, services());
         Desired desired = services().served(services().load(config).desired(), config);
         Proxy proxy = desired.proxies().stream()
@@ -80,7 +79,6 @@ final class BackendCommand extends PrintingCommand {
                 """.formatted(name, vips, String.join("\n", draft.commands()), draft.unitName(), draft.unit());
         show(new ScriptView(draft.unitName(), draft.unit(), draft.commands()), () -> out().print(script));
         out().flush();
-        return ExitCode.DONE;
     }
 
     private TunnelPath path(TunnelPath found) {

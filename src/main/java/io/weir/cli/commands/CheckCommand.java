@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.client.NodeOrPins;
 import io.weir.cli.render.ConfigurationSummary;
@@ -41,7 +40,7 @@ final class CheckCommand extends PrintingCommand {
     private boolean diff;
 
     @Override
-    public Integer call() {
+    void run() {
         Optional<String> option = isJson() ? Optional.of("--json") : source.firstGiven();
         option.ifPresent(name -> CommandFailure.refuseIf(!diff, name + " requires --diff"));
         source.config(file);
@@ -79,7 +78,6 @@ final class CheckCommand extends PrintingCommand {
         CommandFailure.refuseIfAny(startErrors.stream()
                 .map("the service would not start: "::concat)
                 .toList());
-        return ExitCode.DONE;
     }
 
     private void print(String prefix, List<String> lines) {

@@ -9,7 +9,6 @@ import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.ClusterViews.FlowsView;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
@@ -36,14 +35,12 @@ import picocli.CommandLine.Parameters;
         responds.""")
 final class ClusterCommand extends NodeCommand {
 
-    private static final List<String> ACTIONS = List.of("status", "nodes", "sync", "diff", "invite", "forget");
-
     @Parameters(
             index = "0",
             arity = "0..1",
             paramLabel = "ACTION",
             description = "status (default), nodes, sync, diff, invite or forget")
-    private String action = ACTIONS.getFirst();
+    private String action = "status";
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "With forget: the node's name or id")
     private String peer = "";
@@ -51,7 +48,7 @@ final class ClusterCommand extends NodeCommand {
     @Override
     void validateOptions() {
         refuseIf(
-                !ACTIONS.contains(action),
+                !action.matches("status|nodes|sync|diff|invite|forget"),
                 "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + action + "'");
         refuseIf(
                 action.equals("forget") == peer.isEmpty(),
@@ -61,23 +58,22 @@ final class ClusterCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
-        return switch (action) {
+    void run(NodeClient node) {
+        switch (action) {
             case "nodes" -> nodes(node);
             case "sync" -> showMessage(node.post("cluster/sync"));
             case "diff" -> diff(node);
             case "invite" -> invite(node);
             case "forget" -> showMessage(node.delete(NodeClient.path("cluster", "nodes", peer)));
             default -> status(node);
-        };
+        }
     }
 
-    private int status(NodeClient node) {
+    private void status(NodeClient node) {
         show(node.get("cluster/status"), ClusterView.class, cluster -> {
             print(cluster);
             node.find("cluster/diff").ifPresent(this::printSummary);
         });
-        return ExitCode.DONE;
     }
 
     private void print(ClusterView cluster) {
@@ -124,7 +120,7 @@ final class ClusterCommand extends NodeCommand {
         return table;
     }
 
-    private int nodes(NodeClient node) {
+    private void nodes(NodeClient node) {
         JsonNode nodes = node.get("cluster/nodes");
         Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
         nodes.forEachEntry((id, json) -> {
@@ -139,14 +135,13 @@ final class ClusterCommand extends NodeCommand {
                     member.self() ? "this node" : inSync);
         });
         show(nodes, () -> table.print(out()));
-        return ExitCode.DONE;
     }
 
-    private int diff(NodeClient node) {
+    private void diff(NodeClient node) {
         JsonNode response = node.get("cluster/diff");
         DifferencesView view = ViewReader.read(response, DifferencesView.class);
         show(response, () -> print(view));
-        return differences(view).isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        markFailedIf(!differences(view).isEmpty());
     }
 
     /** Prints one line for each peer or file whose configuration differs from the one that this node runs. */
@@ -163,9 +158,9 @@ final class ClusterCommand extends NodeCommand {
             out().println("this node -> " + other + ":");
             changes.forEach(change -> out().println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
-        view.unknown()
-                .forEach(peer -> out().println(
-                                peer + " did not report its configuration: it is busy, or runs an earlier version"));
+        for (String unknown : view.unknown()) {
+            out().println(unknown + " did not report its configuration: it is busy, or runs an earlier version");
+        }
         if (differences(view).isEmpty()) {
             int peers = view.peers().size();
             out().println(
@@ -182,11 +177,10 @@ final class ClusterCommand extends NodeCommand {
         return all;
     }
 
-    private int invite(NodeClient node) {
+    private void invite(NodeClient node) {
         show(node.post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
         note(
                 "run this on the new node within ten minutes; it works once, and anyone who has it gets the cluster's key");
         note("if the new node still runs HAProxy, nginx or LVS, add --from FILE with that program's configuration");
-        return ExitCode.DONE;
     }
 }

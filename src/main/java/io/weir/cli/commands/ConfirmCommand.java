@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 final class ConfirmCommand extends NodeCommand {
 
     @Override
-    int call(NodeClient node) {
-        return report(node.post("revisions/confirm"));
+    void run(NodeClient node) {
+        report(node.post("revisions/confirm"));
     }
 }

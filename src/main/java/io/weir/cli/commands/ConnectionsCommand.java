@@ -7,7 +7,6 @@ import io.weir.admin.routes.ConnectionRoutes.CountView;
 import io.weir.admin.routes.ConnectionRoutes.EndedView;
 import io.weir.admin.routes.ConnectionRoutes.FailuresView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
@@ -68,12 +67,15 @@ final class ConnectionsCommand extends PrintingCommand {
     private final NodeOrPins source = new NodeOrPins();
 
     @Override
-    public Integer call() {
+    void run() {
         validateOptions();
         if (failed) {
-            return listFailed();
+            listFailed();
+        } else if (delete) {
+            delete();
+        } else {
+            list(limit == null ? DEFAULT_LIMIT : limit);
         }
-        return delete ? delete() : list(limit == null ? DEFAULT_LIMIT : limit);
     }
 
     private void validateOptions() {
@@ -89,28 +91,29 @@ final class ConnectionsCommand extends PrintingCommand {
                 "--pin-path and --delete cannot be combined: only a running node can end connections");
     }
 
-    private int delete() {
+    private void delete() {
         QueryString query = filters.query();
         boolean isFiltered = !query.text().isEmpty();
         refuseIf(isFiltered && all, "--all ends every connection: remove either --all or the filter options");
         refuseIf(
                 !isFiltered && !all,
                 "select connections with a filter such as --target, or end all of them with --all");
-        return callNode("end connections", node -> delete(node, query));
+        markFailedIf(!callNode("end connections", node -> delete(node, query)));
     }
 
-    private int delete(NodeClient node, QueryString query) {
+    /** Returns false if the user does not confirm. */
+    private boolean delete(NodeClient node, QueryString query) {
         long count =
                 node.get("connections/count" + query.text(), CountView.class).count();
         if (count > 0 && !yes && !confirmDeletion(node, query, count)) {
             out().println("no connection was ended");
-            return ExitCode.FAILED;
+            return false;
         }
         String path = "connections" + (all ? "?all=true" : query.text());
         EndedView result = count == 0 && !yes ? new EndedView(0) : ViewReader.read(node.delete(path), EndedView.class);
         String ended = "ended " + Plural.of(result.ended(), "connection");
-        show(result, () -> out().println(result.ended() > 0 ? ended : "no connection matches the options"));
-        return ExitCode.DONE;
+        showLine(result, result.ended() > 0 ? ended : "no connection matches the options");
+        return true;
     }
 
     private boolean confirmDeletion(NodeClient node, QueryString query, long count) {
@@ -136,12 +139,11 @@ final class ConnectionsCommand extends PrintingCommand {
         return source.read(services(), request, fromPins, this::note);
     }
 
-    private int listFailed() {
+    private void listFailed() {
         QueryString query = filters.query().with("limit", limit == null ? null : Math.min(limit, DEFAULT_LIMIT));
         JsonNode answer = callNode(
                 "list failed connections", node -> noteIfBackup(node).get("connections/failed" + query.text()));
         show(answer, FailuresView.class, failures -> ConnectionRows.printFailures(failures, out()));
-        return ExitCode.DONE;
     }
 
     private NodeClient noteIfBackup(NodeClient node) {
@@ -149,7 +151,7 @@ final class ConnectionsCommand extends PrintingCommand {
         return node;
     }
 
-    private int list(int limit) {
+    private void list(int limit) {
         QueryString query = filters.query();
         ConnectionPrinter printer = new ConnectionPrinter(out(), isJson());
         long printed = source.read(
@@ -163,7 +165,6 @@ final class ConnectionsCommand extends PrintingCommand {
         if (!isJson() && printed == limit) {
             out().println("showing the first " + limit + "; --limit shows more");
         }
-        return ExitCode.DONE;
     }
 
     /** A failure after the first rows is final, because a fallback to the pinned flow table would repeat those rows. */

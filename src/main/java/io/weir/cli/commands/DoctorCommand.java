@@ -1,6 +1,5 @@
 package io.weir.cli.commands;
 
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
@@ -33,15 +32,14 @@ final class DoctorCommand extends PrintingCommand {
     record FindingView(Level level, String text) {}
 
     @Override
-    public Integer call() {
+    void run() {
         Path path = RunOptions.config(file.or(config), services());
         List<Finding> findings = services().examine(path);
         List<FindingView> json = findings.stream()
                 .map(finding -> new FindingView(finding.level(), finding.text()))
                 .toList();
         show(json, () -> print(findings));
-        boolean stopsTraffic = findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM);
-        return stopsTraffic ? ExitCode.FAILED : ExitCode.DONE;
+        markFailedIf(findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM));
     }
 
     private void print(List<Finding> findings) {

@@ -72,7 +72,7 @@ final class DrainCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         Map<String, Object> request = new LinkedHashMap<>(Map.of("target", target));
         if (proxy != null) {
             request.put("proxy", proxy);
@@ -86,7 +86,7 @@ final class DrainCommand extends NodeCommand {
                 : filterByProxy(response.json());
         if (!wait) {
             print(started);
-            return ExitCode.DONE;
+            return;
         }
         if (!isJson()) {
             out().println(target + " gets no new connections; "
@@ -94,7 +94,7 @@ final class DrainCommand extends NodeCommand {
         }
         JsonNode ended = await(node, started);
         print(ended);
-        return states(ended).allMatch(state -> state == DrainStatus.State.COMPLETED) ? ExitCode.DONE : ExitCode.FAILED;
+        markFailedIf(states(ended).anyMatch(state -> state != DrainStatus.State.COMPLETED));
     }
 
     private void print(JsonNode drains) {

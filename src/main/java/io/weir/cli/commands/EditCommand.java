@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +17,7 @@ import picocli.CommandLine.Command;
 final class EditCommand extends TextCommand {
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         String text = marked(node.get("revisions/current", RevisionTextView.class), "");
         try {
             Path file = Files.createTempFile("weir-", ".edn");
@@ -37,7 +36,6 @@ final class EditCommand extends TextCommand {
         } catch (IOException failed) {
             throw CommandFailure.failed("cannot edit in a temporary file: " + failed.getMessage(), failed);
         }
-        return ExitCode.DONE;
     }
 
     /** Runs the editor through a shell, because $VISUAL or $EDITOR may contain options. */

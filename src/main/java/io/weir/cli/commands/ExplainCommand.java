@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
 import io.weir.cli.render.NodeStatus;
@@ -37,7 +36,7 @@ final class ExplainCommand extends NodeCommand {
     private @Nullable String sni;
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         QueryString query = QueryString.of("client", client)
                 .with("vip", vip)
                 .with("udp", udp)
@@ -52,6 +51,5 @@ final class ExplainCommand extends NodeCommand {
             table.printWrapped(out());
         });
         NodeStatus.backupNote(node).ifPresent(this::note);
-        return ExitCode.DONE;
     }
 }

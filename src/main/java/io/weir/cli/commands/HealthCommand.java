@@ -7,18 +7,15 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.admin.routes.ProbeRoutes.CheckView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.TargetRow;
 import io.weir.cli.render.TextFormat;
-import io.weir.model.Endpoint;
 import io.weir.model.Spelling;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,8 +30,6 @@ import picocli.CommandLine.Parameters;
 
         Exit codes: 0 done, or the check passed; 1 the check failed.""")
 final class HealthCommand extends NodeCommand {
-
-    private static final Set<String> FORCE_VALUES = Set.of("healthy", "unhealthy", "auto");
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "PROXY", description = "Show only this proxy")
     private @Nullable String proxy;
@@ -64,7 +59,7 @@ final class HealthCommand extends NodeCommand {
     @Override
     void validateOptions() {
         refuseIf(
-                force != null && !FORCE_VALUES.contains(force),
+                force != null && !force.matches("healthy|unhealthy|auto"),
                 "--force must be healthy, unhealthy or auto, not '" + force + "'");
         refuseIf(
                 proxy != null && target == null && isTarget(proxy),
@@ -82,57 +77,52 @@ final class HealthCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         if (proxy == null && !isJson()) {
             print(node.getAsync("health", TargetRow::parse).get());
-            return ExitCode.DONE;
-        }
-        if (proxy == null || target == null) {
+        } else if (proxy == null || target == null) {
             JsonNode health = proxy == null
                     ? node.get("health")
                     : JsonNodeFactory.instance.arrayNode().add(node.get(NodeClient.path("health", proxy)));
             show(health, () -> print(ViewReader.list(TargetRow.json(health), TargetRow.class)));
-            return ExitCode.DONE;
+        } else if (check) {
+            check(node, proxy, target(target).toString());
+        } else {
+            oneTarget(node, proxy, target(target).toString());
         }
-        return oneTarget(node, proxy, target(target));
     }
 
-    private int oneTarget(NodeClient node, String proxy, Endpoint target) {
-        String path = NodeClient.path("health", proxy, target.toString());
-        if (check) {
-            Map<String, Object> request = new HashMap<>(trial.given());
-            if (request.isEmpty()) {
-                return printResult(node.post(path + "/check"));
-            }
-            request.putAll(Map.of("proxy", proxy, "target", target.toString()));
-            return printResult(node.post("checks", request));
-        }
+    private void oneTarget(NodeClient node, String proxy, String target) {
+        String path = NodeClient.path("health", proxy, target);
         JsonNode response = force == null
                 ? node.get(NodeClient.path("health", proxy))
                 : node.send("PUT", path, Map.of("status", force)).json();
         JsonNode all = TargetRow.json(List.of(response));
         JsonNode rows = ViewReader.filter(
-                all, TargetHealthView.class, row -> row.targetId().equals(target.toString()));
+                all, TargetHealthView.class, row -> row.targetId().equals(target));
         if (rows.isEmpty()) {
             List<String> known = ViewReader.list(all, TargetHealthView.class).stream()
                     .map(TargetHealthView::targetId)
                     .toList();
-            String hint =
-                    known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target.toString(), known);
+            String hint = known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target, known);
             throw CommandFailure.failed("proxy '" + proxy + "' has no target " + target + hint);
         }
         show(rows, () -> print(ViewReader.list(rows, TargetRow.class)));
-        return ExitCode.DONE;
     }
 
-    private int printResult(JsonNode response) {
+    private void check(NodeClient node, String proxy, String target) {
+        Map<String, Object> request = new HashMap<>(trial.given());
+        request.putAll(Map.of("proxy", proxy, "target", target));
+        JsonNode response = trial.given().isEmpty()
+                ? node.post(NodeClient.path("health", proxy, target, "check"))
+                : node.post("checks", request);
         CheckView result = ViewReader.read(response, CheckView.class);
         String failure = result.made() ? "failed" : "not made";
         String outcome = result.success() ? "passed" : failure;
         String latency =
                 result.latencyMs().map(millis -> " in " + millis + " ms").orElse("");
-        show(response, () -> out().println(outcome + latency + ": " + result.message()));
-        return result.success() ? ExitCode.DONE : ExitCode.FAILED;
+        showLine(response, outcome + latency + ": " + result.message());
+        markFailedIf(!result.success());
     }
 
     /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */
@@ -142,7 +132,7 @@ final class HealthCommand extends NodeCommand {
         List<String> headings = isShared
                 ? List.of("HEALTH", "SINCE", "FORCED", "CHECKED BY", "LAST ERROR")
                 : List.of("HEALTH", "SINCE", "FORCED", "LAST ERROR");
-        TargetRow.print(rows, out(), headings, row -> cells(row.health(), isShared));
+        TargetRow.print(rows, out(), headings, health -> cells(health, isShared));
     }
 
     private static List<String> cells(TargetHealthView health, boolean isShared) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.RevisionRoutes.HistoryView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
 import java.time.Instant;
@@ -21,16 +21,16 @@ final class HistoryCommand extends NodeCommand {
     private @Nullable String revision;
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         if (revision == null) {
             show(node.get("revisions"), HistoryView.class, this::list);
         } else {
+            JsonNode response = node.get(NodeClient.path("revisions", revision));
             show(
-                    node.get(NodeClient.path("revisions", revision)),
+                    response,
                     RevisionTextView.class,
                     text -> TextCommand.markedWithLists(text).lines().forEach(out()::println));
         }
-        return ExitCode.DONE;
     }
 
     private void list(HistoryView history) {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOptions;
@@ -18,25 +17,23 @@ abstract class NodeCommand extends PrintingCommand {
     private final NodeOptions node = new NodeOptions();
 
     @Override
-    public final Integer call() {
+    final void run() {
         validateOptions();
-        return call(new NodeClient(NodeAddress.of(node, services(), this::note)));
+        run(new NodeClient(NodeAddress.of(node, services(), this::note)));
     }
 
     /** Checks the options before the node is called, and throws {@link CommandFailure} if they are invalid. */
     void validateOptions() {}
 
-    /** Runs the command against a node, and returns the exit code. */
-    abstract int call(NodeClient client);
+    abstract void run(NodeClient node);
 
     /** Prints what a new configuration revision changes, the effects of those changes, and the node's message. */
-    final int report(JsonNode response) {
+    final void report(JsonNode response) {
         show(response, RevisionResultView.class, result -> {
             result.changes().forEach(change -> out().println(change.detailedLine()));
             result.effects().forEach(out()::println);
             out().println(result.message());
         });
-        return ExitCode.DONE;
     }
 
     static Endpoint target(String text) {

@@ -3,9 +3,9 @@ package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.PersistenceRoutes.ClearedView;
 import io.weir.admin.routes.PersistenceRoutes.StoredClientsView;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
 import io.weir.cli.render.Table;
@@ -44,20 +44,17 @@ final class PersistenceCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
 
         QueryString query =
                 QueryString.of("proxy", proxy).with("client", client).with("server", server);
         String path = "persistence" + (clear && all ? "?all=true" : query.text());
         if (clear) {
-            show(
-                    node.delete(path),
-                    ClearedView.class,
-                    done -> out().println("cleared " + Plural.of(done.cleared(), "client")));
+            JsonNode response = node.delete(path);
+            show(response, ClearedView.class, done -> out().println("cleared " + Plural.of(done.cleared(), "client")));
         } else {
             show(node.get(path), StoredClientsView.class, this::print);
         }
-        return ExitCode.DONE;
     }
 
     private void print(StoredClientsView stored) {

@@ -17,6 +17,23 @@ abstract class PrintingCommand extends Subcommand {
     @Option(names = "--json", description = "Print JSON")
     private boolean json;
 
+    private int exitCode = ExitCode.DONE;
+
+    @Override
+    public final Integer call() {
+        run();
+        return exitCode;
+    }
+
+    abstract void run();
+
+    /** Sets exit code 1 for a negative result that the command prints itself. The command continues. */
+    final void markFailedIf(boolean isNegative) {
+        if (isNegative) {
+            exitCode = ExitCode.FAILED;
+        }
+    }
+
     final boolean isJson() {
         return json;
     }
@@ -34,11 +51,15 @@ abstract class PrintingCommand extends Subcommand {
         show(response, () -> text.accept(ViewReader.read(response, view)));
     }
 
-    /** Prints a response that has only a message, and returns the matching exit code. */
-    final int showMessage(JsonNode response) {
+    final void showLine(Object value, String line) {
+        show(value, () -> out().println(line));
+    }
+
+    /** Prints a response that has only a message, and sets the matching exit code. */
+    final void showMessage(JsonNode response) {
         Done done = ViewReader.read(response, Done.class);
-        show(response, () -> out().println(done.message()));
-        return done.success() ? ExitCode.DONE : ExitCode.FAILED;
+        showLine(response, done.message());
+        markFailedIf(!done.success());
     }
 
     final void showChanges(List<Change> changes) {

@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import io.weir.admin.routes.StatusRoutes.ReadyView;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
@@ -15,9 +14,9 @@ import picocli.CommandLine.Command;
 final class ReadyCommand extends NodeCommand {
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         ReadyView view = node.ready();
-        show(view, () -> out().println(view.ready() ? "ready" : "not ready: " + view.why()));
-        return view.ready() ? ExitCode.DONE : ExitCode.FAILED;
+        showLine(view, view.ready() ? "ready" : "not ready: " + view.why());
+        markFailedIf(!view.ready());
     }
 }

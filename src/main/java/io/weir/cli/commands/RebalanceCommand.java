@@ -6,7 +6,6 @@ import io.weir.admin.Rebalances;
 import io.weir.admin.Rebalances.RebalanceStatus;
 import io.weir.admin.Rebalances.RebalanceView;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.Table;
@@ -49,7 +48,6 @@ final class RebalanceCommand extends NodeCommand {
 
     private long linesPrinted;
     private volatile int resets;
-    private int exitCode = ExitCode.FAILED;
 
     @Override
     void validateOptions() {
@@ -57,13 +55,13 @@ final class RebalanceCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         String path = NodeClient.path("proxies", proxy, "rebalance");
         JsonNode answer = node.get(path);
         RebalanceView plan = ViewReader.read(answer, RebalanceView.class);
         if (dryRun || plan.planned() == 0) {
             show(answer, () -> printPlan(plan, out()));
-            return ExitCode.DONE;
+            return;
         }
         // With --json, standard output has only the result.
         printPlan(plan, isJson() ? err() : out());
@@ -78,7 +76,6 @@ final class RebalanceCommand extends NodeCommand {
                     "the connection to the node was lost, which ends the resets; if its process has died, start it"
                             + " to end the steering too; --dry-run shows what is left");
         }
-        return exitCode;
     }
 
     /** Runs the rebalance. After Ctrl-C, the node may finish one more step before it notices the disconnect. */
@@ -109,7 +106,7 @@ final class RebalanceCommand extends NodeCommand {
                 printTargets(view, "RESET", out());
                 out().println(view.message());
             });
-            exitCode = view.status() == RebalanceStatus.BALANCED ? ExitCode.DONE : ExitCode.FAILED;
+            markFailedIf(view.status() != RebalanceStatus.BALANCED);
             return false;
         }
         // After the last reset, print one more progress line: "waiting for the clients to reconnect".

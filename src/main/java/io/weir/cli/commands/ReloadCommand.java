@@ -37,9 +37,8 @@ final class ReloadCommand extends PrintingCommand {
     private boolean reloadSent;
 
     @Override
-    public Integer call() {
+    void run() {
         showChanges(reload());
-        return ExitCode.DONE;
     }
 
     /**

@@ -24,8 +24,8 @@ final class RollbackCommand extends NodeCommand {
     private boolean dryRun;
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         QueryString query = QueryString.of("to", revision).with("dry-run", dryRun);
-        return report(node.post("revisions/rollback" + query.text()));
+        report(node.post("revisions/rollback" + query.text()));
     }
 }

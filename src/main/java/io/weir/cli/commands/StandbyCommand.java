@@ -31,7 +31,7 @@ final class StandbyCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
-        return showMessage(off ? node.delete("standby") : node.post(force ? "standby?force=true" : "standby"));
+    void run(NodeClient node) {
+        showMessage(off ? node.delete("standby") : node.post(force ? "standby?force=true" : "standby"));
     }
 }

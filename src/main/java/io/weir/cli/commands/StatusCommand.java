@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.CliJson;
-import io.weir.cli.ExitCode;
 import io.weir.cli.StatusView;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
@@ -38,9 +37,8 @@ final class StatusCommand extends PrintingCommand {
             @JsonUnwrapped StatusView status) {}
 
     @Override
-    public Integer call() {
+    void run() {
         source.read(services(), this::fromNode, this::fromPins, this::note).run();
-        return ExitCode.DONE;
     }
 
     private Runnable fromNode(NodeClient node) {

@@ -54,15 +54,14 @@ final class TargetCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         String path =
                 NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
-        return report(
-                switch (action) {
-                    case "add" -> ifNeeded ? addIfNeeded(node, path) : node.post(path);
-                    case "weight" -> node.put(path);
-                    default -> ifNeeded ? removeIfNeeded(node, path) : node.delete(path);
-                });
+        switch (action) {
+            case "add" -> report(ifNeeded ? addIfNeeded(node, path) : node.post(path));
+            case "weight" -> report(node.put(path));
+            default -> report(ifNeeded ? removeIfNeeded(node, path) : node.delete(path));
+        }
     }
 
     private JsonNode addIfNeeded(NodeClient node, String path) {

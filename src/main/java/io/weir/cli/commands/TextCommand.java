@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.ConfigRoutes.AccessListsView;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
+import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
@@ -103,7 +104,7 @@ abstract class TextCommand extends NodeCommand {
         if (!result.parent().isEmpty()) {
             body.put("parent", result.parent());
         }
-        showMessage(withWarnings(node.post("revisions", body), warnings));
+        show(withWarnings(node.post("revisions", body), warnings), Done.class, done -> out().println(done.message()));
         return true;
     }
 

@@ -4,7 +4,6 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.TargetRow;
@@ -69,11 +68,11 @@ final class TopCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         counters = readCounters(node);
         try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {
             Interrupts.Wait showPages = terminal == null ? () -> print(node) : () -> draw(node, terminal);
-            return Interrupts.await(showPages) ? ExitCode.DONE : ExitCode.FAILED;
+            markFailedIf(!Interrupts.await(showPages));
         }
     }
 
@@ -141,18 +140,18 @@ final class TopCommand extends NodeCommand {
             String head = error.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : error;
             terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
             long left = next - System.nanoTime();
-            Optional<Integer> key = left <= 0 ? Optional.empty() : terminal.key(Duration.ofNanos(left));
-            if (key.isEmpty()) {
+            Integer key = left <= 0 ? null : terminal.key(Duration.ofNanos(left));
+            if (key == null) {
                 return true;
             }
-            if (key.get() == 'q') {
+            if (key == 'q') {
                 return false;
             }
-            handleKey((char) key.get().intValue());
+            handleKey(key);
         }
     }
 
-    private void handleKey(char key) {
+    private void handleKey(int key) {
         reversed ^= key == 'r';
         for (TopRow.Order chosen : TopRow.Order.values()) {
             if (chosen.key() == key) {

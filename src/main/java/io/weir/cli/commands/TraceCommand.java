@@ -10,7 +10,6 @@ import io.weir.admin.routes.DiagnosisRoutes.PacketView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
@@ -73,7 +72,7 @@ final class TraceCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         NodeStatus.backupNote(node).ifPresent(this::note);
         QueryString query =
                 QueryString.of("client", client).with("proxy", proxy).with("target", target);
@@ -85,7 +84,6 @@ final class TraceCommand extends NodeCommand {
         } finally {
             file.ifPresent(PcapFile::close);
         }
-        return ExitCode.DONE;
     }
 
     /** Handles one event, and returns whether to continue. */

@@ -29,12 +29,12 @@ final class UndrainCommand extends NodeCommand {
     }
 
     @Override
-    int call(NodeClient node) {
+    void run(NodeClient node) {
         QueryString query = QueryString.of("proxy", proxy);
         NodeClient.Response response = node.send("DELETE", NodeClient.path("drains", target) + query.text());
         JsonNode done = ifNeeded
                 ? response.unless("not-now").orElseGet(() -> unchanged(target + " is not drained"))
                 : response.json();
-        return showMessage(done);
+        showMessage(done);
     }
 }

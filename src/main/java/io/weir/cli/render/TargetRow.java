@@ -95,11 +95,11 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
 
     /** Prints a table for each pool. {@code headings} and {@code cells} give the columns after the target. */
     public static void print(
-            List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetRow, List<?>> cells) {
+            List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetHealthView, List<?>> cells) {
         PoolTables tables = new PoolTables(headings);
         byPool(rows)
                 .forEach((title, pool) -> tables.add(title, pool, row -> {
-                    List<Object> line = new ArrayList<>(cells.apply(row));
+                    List<Object> line = new ArrayList<>(cells.apply(row.health));
                     line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
                     return line.toArray();
                 }));

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The terminal of this process, used to redraw a page and read single keys. Its previous modes are restored on close,
@@ -72,11 +73,9 @@ public final class Terminal implements AutoCloseable {
     }
 
     public Size size() {
-        return stty("size")
-                .map(text -> text.split(" "))
-                .filter(numbers -> numbers.length == 2 && !numbers[0].equals("0") && !numbers[1].equals("0"))
-                .map(numbers -> new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])))
-                .orElse(DEFAULT_SIZE);
+        String[] numbers = stty("size").orElse("").split(" ");
+        boolean isKnown = numbers.length == 2 && !numbers[0].equals("0") && !numbers[1].equals("0");
+        return isKnown ? new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])) : DEFAULT_SIZE;
     }
 
     /** Redraws the screen. The lines must fit the current window size. */
@@ -90,8 +89,8 @@ public final class Terminal implements AutoCloseable {
         out.flush();
     }
 
-    public Optional<Integer> key(Duration timeout) throws InterruptedException {
-        return Optional.ofNullable(keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
+    public @Nullable Integer key(Duration timeout) throws InterruptedException {
+        return keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void restore() {
