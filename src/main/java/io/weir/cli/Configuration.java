@@ -37,6 +37,11 @@ public record Configuration(
                 unusableFiles);
     }
 
+    /** Adds the error that the data path is too small. Other errors are kept instead, as a node reports them first. */
+    public Configuration withShortage(String error) {
+        return refusals.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
+    }
+
     /** @throws CommandFailure if a configured key or certificate is invalid */
     public void requireUsableFiles() {
         CommandFailure.refuseIfAny(unusableFiles.get());

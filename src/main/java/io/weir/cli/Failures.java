@@ -14,6 +14,10 @@ public final class Failures {
 
     private Failures() {}
 
+    public static <T> T of(Supplier<T> work) {
+        return ofConfig(() -> ofKernel(work));
+    }
+
     public static <T> T ofConfig(Supplier<T> work) {
         try {
             return work.get();

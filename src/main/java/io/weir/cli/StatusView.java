@@ -1,11 +1,9 @@
 package io.weir.cli;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The status as read directly from the pinned BPF maps, with the same field names as in the admin API.
@@ -28,16 +26,6 @@ public record StatusView(
         long lostFlows,
         List<String> obstacles) {
 
-    public StatusView {
-        interfaces = List.copyOf(interfaces);
-        listeners = List.copyOf(listeners);
-        sniRoutes = List.copyOf(sniRoutes);
-        hellos = List.copyOf(hellos);
-        targets = List.copyOf(targets);
-        verdicts = List.copyOf(verdicts);
-        obstacles = List.copyOf(obstacles);
-    }
-
     /** @param mode {@code native}, {@code generic} or {@code tc} */
     public record InterfaceView(String name, String mode) {}
 
@@ -46,11 +34,7 @@ public record StatusView(
      * @param protocol {@code tcp} or {@code udp}
      * @param targets each target's share of new connections, in percent
      */
-    public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {
-        public ListenerView {
-            targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
-        }
-    }
+    public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {}
 
     /**
      * The counters of one target. They start at zero when the target is added. A target that is removed and added again

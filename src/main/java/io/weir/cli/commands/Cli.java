@@ -55,12 +55,12 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
             new Listed("Manage targets", "undrain", UndrainCommand::new),
             new Listed("Manage targets", "rebalance", RebalanceCommand::new),
             new Listed("Manage targets", "persistence", PersistenceCommand::new),
-            new Listed("Change the configuration of all nodes", "edit", EditCommand::new),
-            new Listed("Change the configuration of all nodes", "apply", ApplyCommand::new),
+            new Listed("Change the configuration of all nodes", "edit", RevisionCommands.Edit::new),
+            new Listed("Change the configuration of all nodes", "apply", RevisionCommands.Apply::new),
             new Listed("Change the configuration of all nodes", "target", TargetCommand::new),
-            new Listed("Change the configuration of all nodes", "confirm", ConfirmCommand::new),
-            new Listed("Change the configuration of all nodes", "history", HistoryCommand::new),
-            new Listed("Change the configuration of all nodes", "rollback", RollbackCommand::new),
+            new Listed("Change the configuration of all nodes", "confirm", RevisionCommands.Confirm::new),
+            new Listed("Change the configuration of all nodes", "history", RevisionCommands.History::new),
+            new Listed("Change the configuration of all nodes", "rollback", RevisionCommands.Rollback::new),
             new Listed("Manage the cluster", "cluster", ClusterCommand::new),
             new Listed("Manage the cluster", "standby", StandbyCommand::new));
 
@@ -134,7 +134,6 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         return line;
     }
 
-    /** Runs the command. Checks for unknown commands here, as picocli skips that check with --help or --version. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))

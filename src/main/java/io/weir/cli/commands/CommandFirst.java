@@ -27,7 +27,7 @@ final class CommandFirst {
             boolean isCommand = commands.contains(word) || isBuiltIn(word);
             List<String> before = words.subList(0, i);
             if (isCommand && !before.contains("--version") && !isValue(before, weir)) {
-                return of(word, before, words.subList(i + 1, words.size()));
+                return moveToFront(words, i);
             }
             if (!word.startsWith("-") && (i == 0 || !words.get(i - 1).startsWith("-"))) {
                 break; // this word is neither a command nor the value of an option, so stop searching
@@ -54,9 +54,9 @@ final class CommandFirst {
         }
     }
 
-    private static String[] of(String command, List<String> before, List<String> after) {
-        List<String> rest = new ArrayList<>(before);
-        rest.addAll(after);
+    private static String[] moveToFront(List<String> words, int index) {
+        List<String> rest = new ArrayList<>(words);
+        String command = rest.remove(index);
         switch (command) {
             case HELP -> rest.addLast("--help");
             case VERSION -> rest.addFirst("--version");

@@ -70,14 +70,12 @@ final class Privileges {
     }
 
     private static long set(List<String> status, String name) {
-        return value(status, name).map(text -> Long.parseUnsignedLong(text, 16)).orElse(0L);
+        return Long.parseUnsignedLong(value(status, name).orElse("0"), 16);
     }
 
     /** Whether the effective user is root. The effective UID is the second number of the "Uid:" line. */
     private static boolean isRoot(List<String> status) {
-        return value(status, "Uid:")
-                .filter(ids -> ids.split("\\s+")[1].equals("0"))
-                .isPresent();
+        return value(status, "Uid:").orElse("").matches("\\d+\\s+0\\s.*");
     }
 
     private static Optional<String> value(List<String> status, String name) {

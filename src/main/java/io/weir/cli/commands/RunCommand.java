@@ -53,7 +53,14 @@ final class RunCommand extends Subcommand {
             stop(started, log, desired.settings().onStop());
             stopped.countDown();
         }));
-        Daemon node = start(services, request, started);
+        Daemon node;
+        try {
+            node = services.start(request);
+            started.complete(node);
+        } catch (RuntimeException failed) {
+            started.completeExceptionally(failed);
+            throw failed;
+        }
         node.awaitReady();
         if (stopping.get()) {
             return ExitCode.DONE; // the shutdown hook ends the process
@@ -67,17 +74,6 @@ final class RunCommand extends Subcommand {
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();
         return ExitCode.DONE;
-    }
-
-    private static Daemon start(CommandServices services, RunRequest request, CompletableFuture<Daemon> started) {
-        try {
-            Daemon node = services.start(request);
-            started.complete(node);
-            return node;
-        } catch (RuntimeException failed) {
-            started.completeExceptionally(failed);
-            throw failed;
-        }
     }
 
     /** Waits until the start has finished, because a half-started node cannot be stopped, and then stops the node. */

@@ -53,10 +53,10 @@ final class StatusCommand extends PrintingCommand {
     private Runnable fromPins(Path pinPath) {
         StatusView status = services().pinned(pinPath).status();
         PinnedView json = new PinnedView("data-path", pinPath.toString(), status.elsewhere(), status);
-        return () -> show(json, () -> printPinned(status, out(), common.verbose));
+        return () -> show(json, () -> printPinned(status, out()));
     }
 
-    private static void printPinned(StatusView status, PrintWriter out, boolean verbose) {
+    private void printPinned(StatusView status, PrintWriter out) {
         status.obstacles().forEach(obstacle -> out.println("warning: " + obstacle));
         if (status.interfaces().isEmpty()) {
             out.println("the data path "
@@ -87,7 +87,7 @@ final class StatusCommand extends PrintingCommand {
         new Table("OTHER PACKETS", "VERDICT", "PACKETS")
                 .rows(status.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
                 .printSection(out);
-        if (verbose) {
+        if (common.verbose) {
             new Table("INTERFACE", "ATTACHED")
                     .rows(status.interfaces(), row -> List.of(row.name(), row.mode()))
                     .printSection(out);

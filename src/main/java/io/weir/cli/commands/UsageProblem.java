@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import java.util.List;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -28,45 +27,40 @@ final class UsageProblem {
 
     /** Describes the error. An unknown option among the other errors takes precedence over a missing argument. */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
-        return switch (exception) {
-            case UnmatchedArgumentException unmatched
-            when !unmatched.getUnmatched().isEmpty() -> unknown(unmatched);
-            case MissingParameterException missing ->
-                otherErrors
-                        .filter(UnmatchedArgumentException.class::isInstance)
-                        .map(UnmatchedArgumentException.class::cast)
-                        .filter(unmatched -> unmatched.getUnmatched().getFirst().startsWith("-"))
-                        .findFirst()
-                        .map(UsageProblem::unknown)
-                        .orElseGet(() -> other(missing));
-            default -> other(exception);
-        };
+        if (exception instanceof UnmatchedArgumentException unmatched
+                && !unmatched.getUnmatched().isEmpty()) {
+            return unknown(unmatched);
+        }
+        if (exception instanceof MissingParameterException) {
+            for (Exception other : otherErrors.toList()) {
+                if (other instanceof UnmatchedArgumentException unmatched
+                        && unmatched.getUnmatched().getFirst().startsWith("-")) {
+                    return unknown(unmatched);
+                }
+            }
+        }
+        if (exception.getCause() instanceof WrongValue refused) {
+            String prefix = exception.getArgSpec() instanceof OptionSpec option ? option.longestName() + ": " : "";
+            return prefix + refused.getMessage();
+        }
+        return Cli.firstLine(exception) + ": "
+                + seeHelp(exception.getCommandLine().getCommandSpec());
     }
 
-    private static String other(ParameterException exception) {
-        return exception.getCause() instanceof WrongValue refused
-                ? (exception.getArgSpec() instanceof OptionSpec option ? option.longestName() + ": " : "")
-                        + refused.getMessage()
-                : Cli.firstLine(exception) + ": see '" + name(exception.getCommandLine()) + " --help'";
-    }
-
-    private static String name(CommandLine command) {
-        return command.getCommandSpec().qualifiedName();
+    private static String seeHelp(CommandSpec command) {
+        return "see '" + command.qualifiedName() + " --help'";
     }
 
     private static String unknown(UnmatchedArgumentException exception) {
-        CommandLine command = exception.getCommandLine();
+        CommandSpec command = exception.getCommandLine().getCommandSpec();
         String word = exception.getUnmatched().getFirst();
-        if (!word.startsWith("-")) {
-            return command.getParent() == null
-                    ? unknownCommand(word, exception.getSuggestions())
-                    : surplusArgument(word, command.getCommandSpec());
-        }
         List<String> suggestions = exception.getSuggestions();
+        if (!word.startsWith("-")) {
+            return command.parent() == null ? unknownCommand(word, suggestions) : surplusArgument(word, command);
+        }
         String option = word.replaceFirst("=.*", ""); // the option's value could be a secret
-        return "unknown option '" + option + "': "
-                + (suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ")
-                + "see '" + name(command) + " --help'";
+        String hint = suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ";
+        return "unknown option '" + option + "': " + hint + seeHelp(command);
     }
 
     private static String unknownCommand(String word, List<String> suggestions) {
@@ -89,15 +83,15 @@ final class UsageProblem {
         if (!parameters.isEmpty()
                 && command.findOption("--proxy") != null
                 && NodeCommand.isTarget(first) != NodeCommand.isTarget(word)) {
-            return "give the proxy with --proxy: '" + name + " " + (NodeCommand.isTarget(first) ? first : word)
-                    + " --proxy " + (NodeCommand.isTarget(first) ? word : first) + "'";
+            String arguments = NodeCommand.isTarget(first) ? first + " --proxy " + word : word + " --proxy " + first;
+            return "give the proxy with --proxy: '" + name + " " + arguments + "'";
         }
         if (command.name().equals("reload") && isFile(word)) {
             return "'weir reload' takes no '" + word + "': it reloads the file that weir was started with";
         }
         boolean takesFile = command.findOption("-c") != null;
         return "'" + name + "' takes no '" + word + "': "
-                + (takesFile && isFile(word) ? "name a configuration with -c " + word : "see '" + name + " --help'");
+                + (takesFile && isFile(word) ? "name a configuration with -c " + word : seeHelp(command));
     }
 
     private static boolean isFile(String word) {

@@ -39,6 +39,15 @@ public final class Demo implements AutoCloseable {
             new LockFile(OwnFiles.RUN.resolve("demos.lock"), OwnFiles.RUN.resolve("demo.lock"));
     private static final Map<String, Integer> WEIGHTS = Map.of("web-1", 50, "web-2", 30, "web-3", 20);
 
+    private static final String INTRODUCTION = """
+            Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.
+
+              client          load balancer         web-1         web-2         web-3
+              192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23
+              2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20
+              ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────
+            """;
+
     private final PrintStream out;
     private final CountDownLatch removed = new CountDownLatch(1);
     private final long start = System.nanoTime();
@@ -79,7 +88,7 @@ public final class Demo implements AutoCloseable {
     public void play() {
         Thread mainThread = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(mainThread)));
-        introduce();
+        out.println(INTRODUCTION);
         setUp();
         DemoProcess weir = startWeir();
         printPassed("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
@@ -90,23 +99,12 @@ public final class Demo implements AutoCloseable {
         out.println("All checks passed in " + seconds + " s; everything is removed.");
     }
 
-    private void introduce() {
-        out.println("""
-                Weir's demo: a client, a load balancer and three servers on one switch, each in a network namespace.
-
-                  client          load balancer         web-1         web-2         web-3
-                  192.0.2.10      192.0.2.80:80         192.0.2.21    192.0.2.22    192.0.2.23
-                  2001:db8::10    [2001:db8::80]:80     weight 50     weight 30     weight 20
-                  ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────
-                """);
-    }
-
     private void setUp() {
         removeNetwork(); // a killed demo may have left its network behind
         DemoNetwork.build();
         List<DemoProcess> servers = new ArrayList<>();
         for (int number = 1; number <= DemoNetwork.SERVERS; number++) {
-            servers.add(DemoProcess.start(
+            servers.add(new DemoProcess(
                     DemoNetwork.server(number),
                     List.of("demo-server", "--name=web-" + number, "--port=" + SERVER_PORT)));
         }
@@ -134,7 +132,7 @@ public final class Demo implements AutoCloseable {
 
     private DemoProcess startWeir() {
         RuntimeFile.READY.of(PINS).remove(); // a killed node leaves its ready file behind
-        DemoProcess weir = DemoProcess.start(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
+        DemoProcess weir = new DemoProcess(DemoNetwork.BALANCER, List.of("run", "-c", config.toString()));
         weir.awaitCondition(() -> ReadyFile.isReady(PINS));
         return weir;
     }
@@ -174,11 +172,9 @@ public final class Demo implements AutoCloseable {
         long began = System.nanoTime();
         DemoProcess restarted = startWeir();
         expect(second.isAlive(), "the second download ended before weir was back: it proves nothing");
-        out.println(String.format(
-                Locale.ROOT,
-                "  weir started again, at %s %% of another download; after %.1f s it has taken over the data path",
-                percent,
-                (System.nanoTime() - began) / 1e9));
+        String seconds = String.format(Locale.ROOT, "%.1f", (System.nanoTime() - began) / 1e9);
+        out.println("  weir started again, at " + percent + " % of another download; after " + seconds
+                + " s it has taken over the data path");
         checkAnswers("new connections are answered");
         second.finish();
         printPassed("that download is complete and its checksum is correct too");
@@ -218,10 +214,10 @@ public final class Demo implements AutoCloseable {
         return line.matches("[0-9]{1,3}") ? Integer.parseInt(line) : 0;
     }
 
-    private static DemoProcess client(String what, String vip, String... options) {
-        List<String> arguments = new ArrayList<>(List.of("demo-client", what, "--address", vip, "--port", "80"));
+    private static DemoProcess client(String mode, String vip, String... options) {
+        List<String> arguments = new ArrayList<>(List.of("demo-client", mode, "--address", vip, "--port", "80"));
         arguments.addAll(List.of(options));
-        return DemoProcess.start(DemoNetwork.CLIENT, arguments);
+        return new DemoProcess(DemoNetwork.CLIENT, arguments);
     }
 
     private static void expect(boolean condition, String message) {
@@ -270,8 +266,7 @@ public final class Demo implements AutoCloseable {
     }
 
     private static void detach() {
-        DemoProcess.start(DemoNetwork.BALANCER, List.of("detach", "--pin-path", PINS.toString()))
-                .finish();
+        new DemoProcess(DemoNetwork.BALANCER, List.of("detach", "--pin-path", PINS.toString())).finish();
     }
 
     /** Removes the BPF pins of an earlier demo. They remain even after the demo's network namespace is deleted. */

@@ -30,24 +30,18 @@ final class DemoProcess implements AutoCloseable {
     private final List<String> output = new ArrayList<>();
     private boolean hasEnded;
 
-    private DemoProcess(String commandLine, Process process) {
-        this.commandLine = commandLine;
-        this.process = process;
-        Thread.ofVirtual().start(this::read);
-    }
-
-    static DemoProcess start(String namespace, List<String> arguments) {
+    DemoProcess(String namespace, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + namespace));
         command.addAll(ownCommand());
         command.addAll(arguments);
         try {
-            Process process =
-                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            process = new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
-            return new DemoProcess(String.join(" ", arguments), process);
         } catch (IOException e) {
             throw new DemoFailure("cannot start nsenter: install the package util-linux", e);
         }
+        commandLine = String.join(" ", arguments);
+        Thread.ofVirtual().start(this::read);
     }
 
     /** This process's command line up to the main class, so that a child gets the same JVM, options and class path. */
@@ -101,8 +95,7 @@ final class DemoProcess implements AutoCloseable {
     }
 
     void kill() {
-        process.destroyForcibly();
-        process.onExit().join();
+        process.destroyForcibly().onExit().join();
     }
 
     boolean isAlive() {

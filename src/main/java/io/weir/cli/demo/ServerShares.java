@@ -20,11 +20,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
      */
     static final double LIMIT = 20;
 
-    ServerShares {
-        counts = Map.copyOf(counts);
-        weights = Map.copyOf(weights);
-    }
-
     /** Reads lines of {@code NAME COUNT}. Counts with the same name are added. */
     static ServerShares parse(List<String> lines, Map<String, Integer> weights) {
         Map<String, Integer> counts = new TreeMap<>();

@@ -96,9 +96,9 @@ record LocalPins(Path pinPath) implements PinnedNode {
         }
         List<Cidr> announced = new Announcements(pinPath).prefixes();
         if (!announced.isEmpty()) {
+            String prefixes = announced.stream().map(BgpStatus.Session::text).collect(Collectors.joining(", "));
             throw new IllegalStateException(
-                    "this host announces VIPs by BGP ("
-                            + announced.stream().map(BgpStatus.Session::text).collect(Collectors.joining(", "))
+                    "this host announces VIPs by BGP (" + prefixes
                             + "), and their packets would be lost with the data path: run 'weir standby' first; --force withdraws them");
         }
     }

@@ -93,11 +93,11 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public Configuration check(Path file) {
-        Configuration read = Failures.ofConfig(() -> nextStart(load(file), file));
+        Configuration read = Failures.ofConfig(() -> nextStart(file));
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, withShortageError(shortage.get(), read).refusals());
+                    ExitCode.USAGE, read.withShortage(shortage.get()).refusals());
         }
         return withHostNameWarnings(read);
     }
@@ -117,17 +117,16 @@ public final class LocalServices implements CommandServices {
 
     /** Like {@link #check}, but returns an oversized configuration with an error, so that other checks still run. */
     Configuration loadForDoctor(Path file) {
-        Configuration read = Failures.ofConfig(() -> nextStart(load(file), file));
-        return TrialPlan.shortage(read.desired())
-                .map(shortage -> withShortageError(shortage, read))
-                .orElseGet(() -> withHostNameWarnings(read));
+        Configuration read = Failures.ofConfig(() -> nextStart(file));
+        return TrialPlan.shortage(read.desired()).map(read::withShortage).orElseGet(() -> withHostNameWarnings(read));
     }
 
     /** Returns what a node with this file would serve after its next start. Throws if its revision is unusable. */
-    private static Configuration nextStart(Configuration own, Path file) {
+    private Configuration nextStart(Path file) {
+        Configuration own = load(file);
         Desired desired = own.desired();
         if (desired.settings().revisions()) {
-            return StoredRevisions.exist(desired.settings().pinPath()) ? withRevision(own, file) : own;
+            return hasStoredRevision(desired.settings()) ? withRevision(own, file) : own;
         }
         return Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()
                 ? own.with(desired, NodeFile.atStart(file).listWarnings(), List.of())
@@ -158,8 +157,7 @@ public final class LocalServices implements CommandServices {
     @Override
     public Desired served(Desired own, Path file) {
         return own.settings().revisions()
-                ? Failures.ofConfig(() -> Failures.ofKernel(
-                        () -> StoredRevisions.of(own, Optional.of(file)).desired()))
+                ? Failures.of(() -> StoredRevisions.of(own, Optional.of(file))).desired()
                 : own;
     }
 
@@ -175,14 +173,6 @@ public final class LocalServices implements CommandServices {
         }
         return Failures.ofKernel(
                 () -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
-    }
-
-    /** Adds the error that the data path is too small, unless there are errors that a node would report first. */
-    private static Configuration withShortageError(String shortage, Configuration read) {
-        return read.refusals().isEmpty()
-                ? new Configuration(
-                        read.desired(), List.of(shortage), read.warnings(), read.notes(), read.unusableFiles())
-                : read;
     }
 
     private static Configuration withHostNameWarnings(Configuration read) {
@@ -255,7 +245,7 @@ public final class LocalServices implements CommandServices {
     @Override
     public Daemon start(RunRequest request) {
         Desired desired = request.desired();
-        return Failures.ofConfig(() -> Failures.ofKernel(() -> {
+        return Failures.of(() -> {
             AdminApi admin = desired.settings().control().adminApi();
             if (admin.enabled()) {
                 AdminServer.requireFiles(admin);
@@ -276,7 +266,7 @@ public final class LocalServices implements CommandServices {
             Daemon daemon = new Daemon(node, request);
             NodeRecord.write(request.file(), NodeLocation.of(desired.settings()));
             return daemon;
-        }));
+        });
     }
 
     /** Starts the node. If host names do not resolve, the error gives their line numbers in the configuration file. */

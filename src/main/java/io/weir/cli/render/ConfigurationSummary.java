@@ -43,13 +43,15 @@ public final class ConfigurationSummary {
 
     /** Warns about wildcard listeners if IP forwarding is on, because they would also capture routed traffic. */
     public static List<String> warnings(Desired desired) {
-        return forwardsPackets()
-                ? desired.proxies().stream()
-                        .filter(proxy -> proxy.listen().address().isEmpty()
-                                && !proxy.listen().isLocal())
-                        .map(ConfigurationSummary::warning)
-                        .toList()
-                : List.of();
+        boolean forwards = FORWARDING.stream().anyMatch(ConfigurationSummary::isOn);
+        return desired.proxies().stream()
+                .filter(proxy -> forwards && isWildcard(proxy.listen()))
+                .map(ConfigurationSummary::warning)
+                .toList();
+    }
+
+    private static boolean isWildcard(Listen listen) {
+        return listen.address().isEmpty() && !listen.isLocal();
     }
 
     private static String warning(Proxy proxy) {
@@ -65,16 +67,11 @@ public final class ConfigurationSummary {
                 : listen.addresses().stream().map(IpAddress::beforePort).collect(Collectors.joining("+"));
     }
 
-    private static boolean forwardsPackets() {
-        for (Path file : FORWARDING) {
-            try {
-                if (!Files.readString(file).strip().equals("0")) {
-                    return true;
-                }
-            } catch (IOException absent) {
-                // The file is missing if the kernel does not support this address family.
-            }
+    private static boolean isOn(Path sysctl) {
+        try {
+            return !Files.readString(sysctl).strip().equals("0");
+        } catch (IOException absent) {
+            return false; // the kernel does not support this address family
         }
-        return false;
     }
 }

@@ -11,18 +11,18 @@ public final class DrainRows {
     private DrainRows() {}
 
     public static void print(List<DrainView> drains, PrintWriter out) {
-        new Table("DRAIN OF", "PROXY", "STATUS", "LEFT", "AT START", "TIME", "OF")
-                .rows(
-                        drains,
-                        drain -> List.of(
-                                drain.targetId(),
-                                drain.proxyName(),
-                                TextFormat.word(drain.status()),
-                                drain.currentConnections(),
-                                drain.initialConnections(),
-                                TextFormat.duration(drain.elapsedMs()),
-                                TextFormat.duration(drain.timeoutMs())))
-                .print(out);
+        Table table = new Table("DRAIN OF", "PROXY", "STATUS", "LEFT", "AT START", "TIME", "OF");
+        for (DrainView drain : drains) {
+            table.row(
+                    drain.targetId(),
+                    drain.proxyName(),
+                    TextFormat.word(drain.status()),
+                    drain.currentConnections(),
+                    drain.initialConnections(),
+                    TextFormat.duration(drain.elapsedMs()),
+                    TextFormat.duration(drain.timeoutMs()));
+        }
+        table.print(out);
         String peers = uncounted(drains);
         if (!peers.isEmpty()) {
             out.println("not counted yet: the connections at " + peers);

@@ -35,7 +35,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     }
 
     public TopFrame sorted(TopRow.Order order, boolean reversed) {
-        Comparator<TopRow> comparator = reversed ? order.comparator().reversed() : order.comparator();
+        Comparator<TopRow> comparator = reversed ? order.comparator.reversed() : order.comparator;
         return new TopFrame(targets.stream().sorted(comparator).toList(), failedWithoutTargetPerSec);
     }
 

@@ -31,15 +31,11 @@ public record TopRow(
         PACKETS(Comparator.comparingDouble(TopRow::packetsPerSec).reversed()),
         TARGET(Comparator.comparing(TopRow::targetId));
 
-        private final Comparator<TopRow> comparator;
+        final Comparator<TopRow> comparator;
 
         Order(Comparator<TopRow> comparator) {
-            this.comparator = comparator;
-        }
-
-        /** Compares rows, and breaks ties by name, so that equal rows do not swap places at each refresh. */
-        Comparator<TopRow> comparator() {
-            return comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
+            // Break ties by name, so that equal rows do not swap places at each refresh.
+            this.comparator = comparator.thenComparing(TopRow::proxyName).thenComparing(TopRow::targetId);
         }
 
         public char key() {
