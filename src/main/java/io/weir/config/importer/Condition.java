@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.Cidr;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +30,10 @@ record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
     static Condition of(NamePattern pattern) {
         return of(connection -> pattern.matches(connection.name()), Set.copyOf(pattern.keys()));
+    }
+
+    static Condition ofClients(Set<Cidr> prefixes) {
+        return of(connection -> connection.within(prefixes).isPresent(), prefixes);
     }
 
     static Condition all(List<Condition> terms) {

@@ -6,6 +6,8 @@ import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -48,6 +50,12 @@ public final class Directive {
 
     String wordOr(int index, String absent) {
         return index < words.size() ? words.get(index) : absent;
+    }
+
+    /** Returns the word after the first occurrence of an option; empty if the directive lacks the option. */
+    Optional<String> valueOf(String option) {
+        int index = words.indexOf(option);
+        return index > 0 ? Optional.of(word(index + 1)) : Optional.empty();
     }
 
     List<String> from(int index) {
@@ -96,6 +104,11 @@ public final class Directive {
         return block.stream().filter(inner -> inner.keyword().equals(keyword));
     }
 
+    /** Returns the last directive in the block whose keyword matches a constant regular expression. */
+    Optional<Directive> last(String keywords) {
+        return block.reversed().stream().filter(inner -> inner.is(keywords)).findFirst();
+    }
+
     boolean has(String keyword) {
         return all(keyword).findAny().isPresent();
     }
@@ -128,13 +141,18 @@ public final class Directive {
 
     void differs(Effect effect, String text) {
         differs(text);
-        remarks.affects(this, effect);
+        affects(effect);
+    }
+
+    /** Records how this directive behaves differently in Weir, without warning the user. */
+    void affects(Effect effect) {
+        remarks.effects.add(Map.entry(this, effect));
     }
 
     /** Reports the error that Weir cannot reproduce this directive. */
     void breaks(String text) {
         remarks.add(this, Remarks.Severity.BREAKS, text);
-        remarks.affects(this, Effect.ANYTHING);
+        affects(Effect.ANYTHING);
     }
 
     void reportUnknown() {

@@ -40,8 +40,8 @@ final class HaproxyCheck {
         this.draft = draft;
     }
 
-    boolean take(Directive line) {
-        return line.is("(http|tcp|external)-check") && rules.add(line);
+    void add(Directive rule) {
+        rules.add(rule);
     }
 
     boolean option(Directive line, String name, boolean isOn) {
@@ -77,8 +77,9 @@ final class HaproxyCheck {
                         "the check does not verify the certificate; set :verify-tls true if a CA that this host trusts has signed it");
             }
         }
-        Optional.ofNullable(options.get("port"))
-                .ifPresent(port -> keys.putIfAbsent("port", String.valueOf(line.port(port))));
+        if (options.containsKey("port")) {
+            keys.putIfAbsent("port", String.valueOf(line.port(options.get("port"))));
+        }
         keys.remove("port", String.valueOf(server.port));
         proxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
@@ -248,22 +249,24 @@ final class HaproxyCheck {
         return new Unsupported("Weir's checks do not support '" + word + "'; write a check of :type :command");
     }
 
-    /** The match type and the pattern of an expect rule, without the options before them. */
-    private static List<String> expectation(Directive rule) {
+    /** @param type the match type, such as "status"; it starts with "!" if the match is negated */
+    private record Expectation(String type, String pattern) {}
+
+    private static Expectation expectation(Directive rule) {
         int at = 2;
         while (Patterns.matches(
                 rule.word(at), "min-recv|comment|(ok|error|tout)-status|on-(success|error)|status-code")) {
             at += 2;
         }
         return rule.word(at).equals("!")
-                ? List.of("!" + rule.word(at + 1), rule.word(at + 2))
-                : List.of(rule.word(at), rule.word(at + 1));
+                ? new Expectation("!" + rule.word(at + 1), rule.word(at + 2))
+                : new Expectation(rule.word(at), rule.word(at + 1));
     }
 
     private void response(Directive rule, boolean followsOtherExpect) {
-        List<String> expected = expectation(rule);
-        String matchType = expected.getFirst();
-        String pattern = expected.getLast();
+        Expectation expected = expectation(rule);
+        String matchType = expected.type();
+        String pattern = expected.pattern();
         if (Patterns.matches(matchType, "!?r?status")) {
             IntPredicate matches =
                     matchType.endsWith("rstatus") ? statusRegex(rule, pattern) : statusList(rule, pattern);
@@ -316,11 +319,11 @@ final class HaproxyCheck {
                 case "send" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.payload(rule.word(2)))));
                 case "send-binary" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.hex(rule.word(2)))));
                 case "expect" -> {
-                    List<String> expected = expectation(rule);
-                    String payload = switch (expected.getFirst()) {
-                        case "string" -> Forms.payload(expected.getLast());
-                        case "rstring" -> Forms.regex(expected.getLast());
-                        case "binary" -> Forms.hex(expected.getLast());
+                    Expectation expected = expectation(rule);
+                    String payload = switch (expected.type()) {
+                        case "string" -> Forms.payload(expected.pattern());
+                        case "rstring" -> Forms.regex(expected.pattern());
+                        case "binary" -> Forms.hex(expected.pattern());
                         default ->
                             throw new Unsupported(
                                     "Weir's checks match only text, bytes or a regular expression; write a check of :type :command");

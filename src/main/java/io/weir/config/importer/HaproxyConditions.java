@@ -33,7 +33,7 @@ final class HaproxyConditions {
 
     /** Registers an ACL line. A rule may use an ACL that is defined below it, so register all ACLs first. */
     void declare(Directive acl) {
-        acl.word(2);
+        acl.word(2); // throws if the ACL has no test
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
     }
 
@@ -45,7 +45,7 @@ final class HaproxyConditions {
         if (!Patterns.matches(rule.word(start), "if|unless")) {
             throw rule.refusal("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
         }
-        rule.word(start + 1);
+        rule.word(start + 1); // throws if the condition is missing
         List<List<Condition>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
         boolean isNegated = false;
         for (int i = start + 1; i < rule.words.size(); i++) {
@@ -123,7 +123,7 @@ final class HaproxyConditions {
                         connection -> prefixes.stream().anyMatch(prefix -> prefix.contains(connection.vip())));
             }
             matchKeys.prefixes.addAll(prefixes);
-            return Condition.of(connection -> connection.within(prefixes).isPresent(), prefixes);
+            return Condition.ofClients(prefixes);
         }
         if (fetch.equals("dst_port")
                 && patterns.stream().allMatch(pattern -> pattern.matches("eq|[0-9]+([:-][0-9]+)?"))) {

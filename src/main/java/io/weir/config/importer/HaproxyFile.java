@@ -51,7 +51,7 @@ final class HaproxyFile {
         List<Directive> services = new ArrayList<>();
         for (Directive section :
                 sections.stream().filter(effective::containsKey).toList()) {
-            if (isStatistics(section, 0)) {
+            if (isStatistics(section, true)) {
                 ownPage(section);
             } else {
                 services.add(section);
@@ -66,16 +66,12 @@ final class HaproxyFile {
     }
 
     private void global(Directive directive) {
-        if (directive.is("maxconn")) {
-            if (directive.number(1) > Settings.DEFAULT.maxConnections()) {
-                draft.settings.put(
-                        "max-connections", String.valueOf(Math.min(directive.number(1), Settings.MAX_CONNECTIONS)));
-            } else {
-                directive.ignore();
-            }
+        if (directive.is("maxconn") && directive.number(1) > Settings.DEFAULT.maxConnections()) {
+            int connections = Math.min(directive.number(1), Settings.MAX_CONNECTIONS);
+            draft.settings.put("max-connections", String.valueOf(connections));
         } else if (directive.is("max(conn|sess)rate")) {
             directive.breaks("Weir limits the rate per client and per server, not globally; set :rate-limits");
-        } else if (directive.is(PROCESS_KEYWORDS)) {
+        } else if (directive.is("maxconn") || directive.is(PROCESS_KEYWORDS)) {
             directive.ignore();
         } else {
             directive.reportUnknown();
@@ -112,14 +108,18 @@ final class HaproxyFile {
     /** Reports a section with only built-in pages. A health page gets a warning, as upstream devices may poll it. */
     private void ownPage(Directive section) {
         if (!section.is("backend")) {
-            draft.remarks.affects(section, Effect.OWN_PAGE);
+            section.affects(Effect.OWN_PAGE);
         }
         effective.getOrDefault(section, List.of()).stream()
-                .filter(line -> line.is("monitor-uri") || line.words.equals(List.of("mode", "health")))
+                .filter(HaproxyFile::isHealthPage)
                 .findFirst()
                 .ifPresentOrElse(
                         line -> line.differs("nothing answers on this port any more; " + Remarks.USE_READY),
                         section::ignore);
+    }
+
+    private static boolean isHealthPage(Directive line) {
+        return line.is("monitor-uri") || line.words.equals(List.of("mode", "health"));
     }
 
     /** Whether a directive serves real traffic. HAProxy's built-in pages, such as statistics, do not count. */
@@ -136,7 +136,7 @@ final class HaproxyFile {
     }
 
     /** Whether a section only serves HAProxy's own pages: statistics, metrics or a monitor page. */
-    private boolean isStatistics(Directive section, int depth) {
+    private boolean isStatistics(Directive section, boolean followsBackends) {
         List<Directive> all = effective.getOrDefault(section, List.of());
         Set<String> ownPaths = new HashSet<>(Set.of("/metrics", "/haproxy?stats"));
         all.stream()
@@ -145,16 +145,16 @@ final class HaproxyFile {
         if (section.block.stream().anyMatch(line -> servesClients(line, ownPaths))) {
             return false;
         }
-        List<Directive> onward = depth == 0 ? Directive.select(all, "(use|default)_backend") : List.of();
-        return onward.isEmpty()
-                ? all.stream()
-                        .anyMatch(line -> line.is("stats|monitor-uri")
-                                || line.words.contains("prometheus-exporter")
-                                || line.words.equals(List.of("mode", "health")))
-                : onward.stream()
-                        .map(line -> backends.get(line.wordOr(1, "")))
-                        .distinct()
-                        .allMatch(backend -> backend != null && isStatistics(backend, 1));
+        List<Directive> onward = followsBackends ? Directive.select(all, "(use|default)_backend") : List.of();
+        if (onward.isEmpty()) {
+            return all.stream()
+                    .anyMatch(line ->
+                            line.is("stats") || line.words.contains("prometheus-exporter") || isHealthPage(line));
+        }
+        return onward.stream()
+                .map(line -> backends.get(line.wordOr(1, "")))
+                .distinct()
+                .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
     /** Converts a section. It is cached before it is read, because a "listen" can name itself as its backend. */

@@ -16,18 +16,18 @@ import java.util.regex.Pattern;
 final class HaproxyPool {
 
     /** The HAProxy server options that take a value. */
-    private static final Set<String> WITH_VALUE = Remarks.keywords("""
+    private static final Set<String> WITH_VALUE = Patterns.keywords("""
             weight maxconn inter rise fall port addr fastinter downinter slowstart on-marked-down on-marked-up on-error error-limit observe source usesrc
             track check-sni sni verify verifyhost ca-file crt cookie id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net
             init-addr init-state pool-max-conn pool-purge-delay pool-low-conn max-reuse tcp-ut proxy-v2-options alpn check-alpn check-proto proto
             ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port agent-inter agent-send agent-addr redir namespace socks4 interface log-proto""");
 
-    private static final Set<String> IGNORED = Remarks.keywords("""
+    private static final Set<String> IGNORED = Patterns.keywords("""
             id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
             max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
             agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
     /** The server options that this class or {@link HaproxyCheck} converts. */
-    private static final Set<String> IMPORTED = Remarks.keywords("""
+    private static final Set<String> IMPORTED = Patterns.keywords("""
             weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
             on-marked-down track init-addr""");
 
@@ -65,8 +65,9 @@ final class HaproxyPool {
             case "redispatch", "redisp" -> redispatches = true;
             case "stick-table" -> stickTable = Optional.of(line);
             case "stick" -> stick(line);
+            case "http-check", "tcp-check", "external-check" -> check.add(line);
             default -> {
-                return check.take(line);
+                return false;
             }
         }
         return true;
@@ -249,10 +250,7 @@ final class HaproxyPool {
             case "roundrobin", "static-rr" -> {}
             case "leastconn" -> pool.options.put("algorithm", ":least-connections");
             case "random" -> pool.options.put("algorithm", ":maglev");
-            case "source" -> {
-                pool.options.remove("algorithm");
-                pool.options.put("session-persistence", "true");
-            }
+            case "source" -> pool.hashClientAddress();
             case "first" -> {
                 pool.chain();
                 if (pool.servers.getFirst().maxConnections > 0) {
@@ -274,15 +272,11 @@ final class HaproxyPool {
     }
 
     private void persistence(Directive rule) {
-        int table = rule.words.indexOf("table");
-        Directive expiring =
-                stickTable.filter(line -> line.words.contains("expire")).orElse(null);
+        Optional<Long> expiry =
+                stickTable.flatMap(line -> line.valueOf("expire").map(time -> HaproxyReader.millis(line, time)));
         Map<String, String> keys = new LinkedHashMap<>();
-        if (expiring != null) {
-            String time = expiring.word(expiring.words.indexOf("expire") + 1);
-            keys.put("timeout-sec", Draft.seconds(HaproxyReader.millis(expiring, time)));
-        } else {
-            keys.put("timeout-sec", String.valueOf(ProxyOption.MAX_TIMEOUT_SECONDS));
+        keys.put("timeout-sec", Draft.seconds(expiry.orElse(ProxyOption.MAX_TIMEOUT_SECONDS * 1000L)));
+        if (expiry.isEmpty()) {
             rule.differs(
                     "this backend sets no expiry, so clients are stored for a week; change :timeout-sec if you like");
         }
@@ -291,23 +285,14 @@ final class HaproxyPool {
             int length = MatchKeys.prefix(rule, "0.0.0.0/" + mask.group(1)).prefixLength();
             keys.put("prefix-v4", String.valueOf(length));
         }
-        String group = table > 0 ? rule.word(table + 1) : pool.origin.word(1);
+        String group = rule.valueOf("table").orElse(pool.origin.word(1));
         keys.put("group", Forms.string(Forms.unique(group, new HashMap<>())));
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    Pool whole() {
-        return pool;
-    }
-
-    /** A pool with only the named server, for use-server rules. */
-    Optional<Pool> alone(String name) {
-        return Optional.ofNullable(byName.get(name))
-                .map(server -> singleServerPools.computeIfAbsent(server, _ -> {
-                    Pool one = new Pool(pool.origin);
-                    one.options.putAll(pool.options);
-                    one.servers.add(server.alone());
-                    return one;
-                }));
+    /** Returns a pool with only the server that a use-server rule names. Without such a server, the whole pool. */
+    Pool select(Optional<String> serverName) {
+        Server server = serverName.map(byName::get).orElse(null);
+        return server == null ? pool : singleServerPools.computeIfAbsent(server, pool::withOnly);
     }
 }

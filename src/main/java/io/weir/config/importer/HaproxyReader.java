@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class HaproxyReader {
 
-    private static final Set<String> SECTIONS = Remarks.keywords("""
+    private static final Set<String> SECTIONS = Patterns.keywords("""
             global defaults frontend backend listen resolvers peers userlist mailers cache program ring http-errors log-forward fcgi-app
             crt-store traces log-profile acme""");
     private static final Pattern VARIABLE = Pattern.compile(
@@ -32,7 +32,7 @@ final class HaproxyReader {
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
     /** Directives that do not affect the imported proxies, so an unset environment variable in them is harmless. */
     private static final Set<String> WITHOUT_EFFECT =
-            Remarks.keywords("log log-format stats user group chroot pidfile description node");
+            Patterns.keywords("log log-format stats user group chroot pidfile description node");
 
     private static final Map<String, Integer> ADDRESS_INDEX =
             Map.of("bind", 1, "source", 1, "server", 2, "server-template", 3);

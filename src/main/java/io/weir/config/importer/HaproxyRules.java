@@ -3,7 +3,6 @@ package io.weir.config.importer;
 
 import io.weir.config.importer.Import.Effect;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,10 +31,6 @@ final class HaproxyRules {
     HaproxyRules(Draft draft, HaproxyFile file) {
         this.file = file;
         this.conditions = new HaproxyConditions(draft);
-    }
-
-    void declareAcls(List<Directive> lines) {
-        Directive.readEach(Directive.select(lines, "acl"), conditions::declare);
     }
 
     /** Converts a directive if it is an access or routing rule. Returns false for any other directive. */

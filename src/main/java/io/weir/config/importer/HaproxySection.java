@@ -6,25 +6,25 @@ import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** An HAProxy frontend, backend or listen section, including the directives that it inherits from its defaults. */
 final class HaproxySection {
 
-    private static final Set<String> IGNORED = Remarks.keywords("""
+    private static final Set<String> IGNORED = Patterns.keywords("""
             log log-format log-format-sd log-tag log-steps error-log-format unique-id-format description id guid enabled stats backlog bind-process
             capture declare errorfile errorfiles errorloc errorloc302 errorloc303 fullconn grace hash-type hash-balance-factor http-reuse
             max-keep-alive-queue load-server-state-from-file server-state-file-name clitcpka-cnt clitcpka-idle clitcpka-intvl srvtcpka-cnt
             srvtcpka-idle srvtcpka-intvl http-error""");
-    private static final Set<String> IGNORED_OPTIONS = Remarks.keywords("""
+    private static final Set<String> IGNORED_OPTIONS = Patterns.keywords("""
             tcplog httplog httpslog dontlognull dontlog-normal log-health-checks log-separate-errors logasap tcpka clitcpka srvtcpka abortonclose
             contstats socket-stats splice-auto splice-request splice-response tcp-smart-accept tcp-smart-connect nolinger independent-streams
             http-server-close httpclose forceclose http-keep-alive http-pretend-keepalive http-no-delay http-tunnel http-use-htx http-buffer-request
@@ -43,11 +43,11 @@ final class HaproxySection {
     private final HaproxyPool pool;
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
-    /** The last of each directive that matters only if the section has a listener, such as maxconn, by keyword. */
-    private final Map<String, Directive> clientSideLines = new LinkedHashMap<>();
 
     private final Map<String, Directive> httpOptions = new LinkedHashMap<>();
     private final Map<String, Long> timeouts = new HashMap<>();
+    private Optional<Directive> modeLine = Optional.empty();
+    private Optional<Directive> maxconnLine = Optional.empty();
     private boolean isHttp;
     private boolean isDisabled;
 
@@ -65,7 +65,7 @@ final class HaproxySection {
         if (section.words.size() > 2 && section.word(2).contains(":")) {
             section.read(() -> bind(section, 2));
         }
-        rules.declareAcls(directives);
+        Directive.readEach(Directive.select(directives, "acl"), rules.conditions::declare);
         Directive.readEach(directives, this::take);
         rules.finish();
         httpOptions.values().forEach(this::reportHttp);
@@ -99,7 +99,7 @@ final class HaproxySection {
             }
             case "timeout" -> timeout(line, line.word(1), line.word(2));
             case "clitimeout", "srvtimeout", "contimeout" -> timeout(line, line.keyword(), line.word(1));
-            case "maxconn" -> clientSideLines.put("maxconn", line);
+            case "maxconn" -> maxconnLine = Optional.of(line);
             case "disabled" -> isDisabled = true;
             case "rate-limit" ->
                 throw new Unsupported(
@@ -121,7 +121,7 @@ final class HaproxySection {
         if (!line.word(1).matches("tcp|http|health|log|spop")) {
             throw line.refusal("'" + line.word(1) + "' is no mode");
         }
-        clientSideLines.put("mode", line);
+        modeLine = Optional.of(line);
     }
 
     /** Reports an HTTP directive, which Weir cannot apply. In "mode tcp" it is harmless, as HAProxy ignores it too. */
@@ -194,10 +194,7 @@ final class HaproxySection {
                         ? ImportedListener.ANY_V6
                         : ImportedListener.address(line, host);
                 PortRange ports = line.ports(place.substring(colon + 1));
-                if (isDual && address.equals(ImportedListener.ANY_V6)) {
-                    listeners.add(new ImportedListener(line, ImportedListener.ANY_V4, ports, Protocol.TCP, device));
-                }
-                listeners.add(new ImportedListener(line, address, ports, Protocol.TCP, device));
+                listeners.addAll(new ImportedListener(line, address, ports, Protocol.TCP, device).perFamily(isDual));
             }
         }
     }
@@ -205,7 +202,7 @@ final class HaproxySection {
     private Optional<Pool> poolOf(Connection connection) {
         return isDisabled || rules.refuses(connection)
                 ? Optional.empty()
-                : Optional.of(rules.serverOf(connection).flatMap(pool::alone).orElseGet(pool::whole));
+                : Optional.of(pool.select(rules.serverOf(connection)));
     }
 
     void addService() {
@@ -221,13 +218,16 @@ final class HaproxySection {
                 Stream.concat(Stream.of(this), backends.values().stream()).toList();
         for (HaproxySection part : parts) {
             matchKeys.addAll(part.rules.conditions.matchKeys);
-            if (part.isHttp && !isHttp) {
-                Optional.ofNullable(part.clientSideLines.get("mode")).ifPresent(line -> part.remark("mode", line));
+            if (part.isHttp && (part == this || !isHttp)) {
+                part.modeLine.ifPresent(line -> line.differs(
+                        Effect.OWN_PAGE, "Weir balances connections, not requests, and sends no error pages"));
             }
         }
         putIdleTimeout(parts);
         rules.inspectDelay.ifPresent(millis -> options.put("hello-timeout-ms", Draft.helloTimeout(millis)));
-        clientSideLines.forEach(this::remark);
+        maxconnLine.ifPresent(
+                line -> line.differs(
+                        "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it"));
         Routing.Rules all = connection -> rules.refuses(connection)
                 ? Optional.empty()
                 : rules.backendOf(connection).map(backends::get).orElse(this).poolOf(connection);
@@ -240,15 +240,10 @@ final class HaproxySection {
      * backend has no timeout, the proxy does not reset idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
-        long[] times = parts.stream()
-                .filter(part -> !part.section.is("frontend"))
-                .mapToLong(this::idleMillis)
-                .toArray();
-        Arrays.stream(times)
-                .filter(millis -> millis != NEVER)
-                .max()
-                .ifPresent(millis -> options.putAll(Draft.idleTimeout(millis)));
-        if (Arrays.stream(times).anyMatch(millis -> millis == NEVER)) {
+        TreeSet<Long> times = new TreeSet<>();
+        parts.stream().filter(part -> !part.section.is("frontend")).forEach(part -> times.add(idleMillis(part)));
+        Optional.ofNullable(times.lower(NEVER)).ifPresent(longest -> options.putAll(Draft.idleTimeout(longest)));
+        if (times.contains(NEVER)) {
             options.remove("on-idle");
         }
     }
@@ -272,14 +267,5 @@ final class HaproxySection {
     private long timeoutOr(String name, long otherwise) {
         long millis = timeouts.getOrDefault(name, 0L);
         return millis > 0 ? millis : otherwise;
-    }
-
-    private void remark(String keyword, Directive line) {
-        if (keyword.equals("maxconn")) {
-            line.differs(
-                    "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it");
-        } else if (isHttp) {
-            line.differs(Effect.OWN_PAGE, "Weir balances connections, not requests, and sends no error pages");
-        }
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,8 +48,8 @@ public final class Import {
 
         private final transient List<String> problems;
 
-        UnreadableException(List<String> problems) {
-            super(problems.getFirst());
+        UnreadableException(Collection<String> problems) {
+            super(problems.iterator().next());
             this.problems = problems.stream().map(Forms::printable).toList();
         }
 
@@ -106,7 +107,7 @@ public final class Import {
             Dialect dialect = named.or(() -> Dialect.of(lines))
                     .orElseThrow(() -> new InvalidInput(new Line(file, 1), UNKNOWN_FORMAT));
             Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
-            if (draft.remarks.refusals().isEmpty()) {
+            if (draft.remarks.refusals.isEmpty()) {
                 if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
                     Directive whole = draft.remarks.about(new Line(file, 1), "the whole file");
                     whole.breaks(
@@ -122,7 +123,7 @@ public final class Import {
             throw new UnreadableException(
                     List.of(file + " " + InputFiles.reason(unreadable) + "; name the balancer's main file"));
         }
-        throw new UnreadableException(draft.remarks.refusals());
+        throw new UnreadableException(draft.remarks.refusals);
     }
 
     private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
@@ -168,7 +169,7 @@ public final class Import {
             List<Directive> directives = reader.directives(hostFile, hostDraft.files.lines(hostFile));
             Optional<VrrpFile> file = new VrrpText(hostDraft, reader, directives)
                     .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()));
-            if (hostDraft.remarks.refusals().isEmpty()) {
+            if (hostDraft.remarks.refusals.isEmpty()) {
                 return file;
             }
         } catch (InvalidInput refusal) {
@@ -177,7 +178,7 @@ public final class Import {
             throw new UnreadableException(
                     List.of(hostFile + " " + InputFiles.reason(unreadable) + "; run the command as root"));
         }
-        throw new UnreadableException(hostDraft.remarks.refusals());
+        throw new UnreadableException(hostDraft.remarks.refusals);
     }
 
     /** Whether the original load balancer (nginx) may also serve websites, which Weir cannot do. */
@@ -206,7 +207,7 @@ public final class Import {
         List<String> numbers = Remarks.lineNumbers(same);
         List<String> named = numbers.subList(1, Math.min(numbers.size(), MAX_LINES_NAMED));
         String rest = numbers.size() > MAX_LINES_NAMED ? " and " + (numbers.size() - MAX_LINES_NAMED) + " more" : "";
-        String text = first.about().line + ": " + Keyword.nameOf(first.severity()) + ": " + first.message();
+        String text = first.line() + ": " + Keyword.nameOf(first.severity()) + ": " + first.message();
         String also = named.size() == 1 ? " (also line " : " (also lines ";
         return named.isEmpty() ? text : text + also + String.join(", ", named) + rest + ")";
     }

@@ -3,14 +3,13 @@ package io.weir.config.importer;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -20,13 +19,19 @@ final class ImportedText {
 
     private static final int WIDTH = 116;
 
+    private record Proxy(Directive origin, String text) {}
+
     private final Draft draft;
     private final Path source;
-    private final Map<Draft.Service, String> proxies = new IdentityHashMap<>();
-    private final Map<Directive, Draft.Service> places = new HashMap<>();
-    private final Set<Draft.Service> leftOut = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final List<Proxy> proxies = new ArrayList<>();
+
+    /** The proxy above which the remarks about a directive are written. */
+    private final Map<Directive, Proxy> places = new HashMap<>();
+
+    private final Set<Proxy> leftOut = new HashSet<>();
+
     /** The proxies in the most recently generated file, keyed by the line on which each proxy starts. */
-    private final NavigableMap<Integer, Draft.Service> lines = new TreeMap<>();
+    private final NavigableMap<Integer, Proxy> lines = new TreeMap<>();
 
     private int lastLineOfProxies;
 
@@ -34,15 +39,16 @@ final class ImportedText {
         this.draft = draft;
         this.source = source;
         for (Draft.Service service : draft.services) {
-            proxies.put(service, new ProxyText(service).text());
-            place(service.origin(), service);
-            service.routing().pools().forEach(pool -> place(pool.origin, service));
+            Proxy proxy = new Proxy(service.origin(), new ProxyText(service).text());
+            proxies.add(proxy);
+            place(service.origin(), proxy);
+            service.routing().pools().forEach(pool -> place(pool.origin, proxy));
         }
     }
 
-    private void place(Directive directive, Draft.Service service) {
-        if (places.putIfAbsent(directive, service) == null) {
-            directive.block.forEach(inner -> place(inner, service));
+    private void place(Directive directive, Proxy proxy) {
+        if (places.putIfAbsent(directive, proxy) == null) {
+            directive.block.forEach(inner -> place(inner, proxy));
         }
     }
 
@@ -52,7 +58,7 @@ final class ImportedText {
         while (hasChanged) {
             hasChanged = false;
             for (Map.Entry<Integer, String> error : check.apply(text(Map.of())).entrySet()) {
-                Map.Entry<Integer, Draft.Service> proxy = lines.floorEntry(error.getKey());
+                Map.Entry<Integer, Proxy> proxy = lines.floorEntry(error.getKey());
                 if (proxy == null || error.getKey() > lastLineOfProxies) {
                     draft.remarks.about(new Line(source, 1), "the whole file").breaks(error.getValue());
                 } else {
@@ -67,50 +73,44 @@ final class ImportedText {
     /** Generates the file, with the additional settings in {@code extraSettings} (values in EDN). */
     String text(Map<String, String> extraSettings) {
         List<Remarks.Remark> general = new ArrayList<>();
-        Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
+        Map<Proxy, List<Remarks.Remark>> remarks = new HashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
             // A warning that several proxies share goes at the top of the file. An error always stays with its proxy.
+            Proxy ofFirst = places.get(same.getFirst().about());
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
-                    && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
+                    && same.stream().anyMatch(remark -> !Objects.equals(places.get(remark.about()), ofFirst));
             for (Remarks.Remark remark : same) {
-                Draft.Service place = places.get(remark.about());
+                Proxy place = places.get(remark.about());
                 (isGeneral || place == null ? general : remarks.computeIfAbsent(place, _ -> new ArrayList<>()))
                         .add(remark);
             }
         }
-        List<String> text = new ArrayList<>(
-                List.of(
-                        ";; Written by `weir import` from " + Forms.printable(source.toString()) + ".",
-                        ";; This host's firewall does not see the clients of these listeners: what it keeps out goes into :allow or :deny."));
+        List<String> text = new ArrayList<>();
+        text.add(";; Written by `weir import` from " + Forms.printable(source.toString()) + ".");
+        text.add(
+                ";; This host's firewall does not see the clients of these listeners: what it keeps out goes into :allow or :deny.");
         text.addAll(comments(general, ""));
         text.add("{:proxies");
         int first = text.size();
         lines.clear();
-        for (Draft.Service service : draft.services) {
+        for (Proxy proxy : proxies) {
             if (text.size() > first) {
                 text.add("");
             }
-            text.addAll(comments(remarks.getOrDefault(service, List.of()), "  "));
-            lines.put(text.size() + 1, service);
-            ("  " + proxies.get(service))
+            text.addAll(comments(remarks.getOrDefault(proxy, List.of()), "  "));
+            lines.put(text.size() + 1, proxy);
+            ("  " + proxy.text())
                     .lines()
                     .filter(line -> !line.isBlank())
-                    .forEach(line -> text.add(leftOut.contains(service) ? "  ;; " + line.substring(2) : line));
+                    .forEach(line -> text.add(leftOut.contains(proxy) ? "  ;; " + line.substring(2) : line));
         }
         if (text.size() == first) {
             text.add("  ");
         }
         text.set(first, " [" + text.get(first).substring(2));
         lastLineOfProxies = text.size();
-        boolean endsInComment = !draft.services.isEmpty() && leftOut.contains(draft.services.getLast());
+        boolean endsInComment = !proxies.isEmpty() && leftOut.contains(proxies.getLast());
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(extraSettings) + "}\n";
-    }
-
-    /** Whether two warnings concern the same proxy. Proxies are compared by name, because equals() would be slow. */
-    private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
-        return Optional.ofNullable(places.get(one.about()))
-                .map(Draft.Service::name)
-                .equals(Optional.ofNullable(places.get(other.about())).map(Draft.Service::name));
     }
 
     private String settings(Map<String, String> extraSettings) {
@@ -132,7 +132,7 @@ final class ImportedText {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
             Remarks.Remark first = same.getFirst();
-            Path file = first.about().line.file();
+            Path file = first.line().file();
             String numbers = String.join(", ", Remarks.lineNumbers(same));
             String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
             String place = (file.equals(source) ? "" : file + " ") + (numbers.contains(",") ? "lines " : "line ");

@@ -10,19 +10,17 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Converts the checkers of keepalived's real servers. */
 final class KeepalivedCheck {
 
     /** The keywords that a checker inherits from its real server and its virtual server. */
-    static final Set<String> INHERITED =
-            Remarks.keywords("delay_loop connect_timeout retry delay_before_retry virtualhost");
+    static final String INHERITED = "delay_loop|connect_timeout|retry|delay_before_retry|virtualhost";
 
-    private static final Set<String> IGNORED = Remarks.keywords("""
+    private static final Set<String> IGNORED = Patterns.keywords("""
             alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant fwmark user regex_stack
             min_reply_length max_reply_length""");
-    private static final Set<String> READ = Remarks.keywords("""
+    private static final Set<String> READ = Patterns.keywords("""
             connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
     private static final Map<String, String> TYPES = Map.ofEntries(
             Map.entry("TCP_CHECK", ":tcp"),
@@ -39,9 +37,7 @@ final class KeepalivedCheck {
 
     KeepalivedCheck(Draft draft, Directive virtual) {
         this.draft = draft;
-        this.ofVirtualServer = virtual.block.stream()
-                .filter(line -> INHERITED.contains(line.keyword()))
-                .toList();
+        this.ofVirtualServer = Directive.select(virtual.block, INHERITED);
     }
 
     static boolean isChecker(Directive line) {
@@ -81,8 +77,8 @@ final class KeepalivedCheck {
                 .orElse(checkers.getFirst());
         checkers.stream().filter(other -> other != checker).forEach(this::remarkExtraCheck);
         Map<String, Directive> lines = new HashMap<>();
-        Stream.concat(ofVirtualServer.stream(), real.block.stream().filter(line -> INHERITED.contains(line.keyword())))
-                .forEach(line -> lines.put(line.keyword(), line));
+        ofVirtualServer.forEach(line -> lines.put(line.keyword(), line));
+        Directive.select(real.block, INHERITED).forEach(line -> lines.put(line.keyword(), line));
         checker.block.forEach(line -> take(checker, line, lines));
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("type", TYPES.getOrDefault(checker.keyword(), ""));
@@ -116,7 +112,7 @@ final class KeepalivedCheck {
         String keyword = line.is("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
             remarkExtraCheck(line);
-        } else if (READ.contains(keyword) || INHERITED.contains(keyword)) {
+        } else if (READ.contains(keyword) || Patterns.matches(keyword, INHERITED)) {
             lines.put(keyword, line);
             line.block.forEach(inner -> take(checker, inner, lines));
         } else if (IGNORED.contains(keyword)) {
@@ -170,7 +166,7 @@ final class KeepalivedCheck {
                 });
             }
             case "MISC_CHECK" -> {
-                Directive path = checker.all("misc_path").toList().getLast();
+                Directive path = checker.last("misc_path").orElseThrow();
                 List<String> words = KeepalivedReader.words(path.word(1), false);
                 String program = Patterns.without(path.word(1), "\\s.*").replaceFirst(".*/", "");
                 keys.put("command", draft.command(path, program, words));

@@ -10,14 +10,13 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Converts the real servers and the scheduler of one keepalived virtual server. */
 final class KeepalivedPool {
 
-    private static final Set<String> IGNORED = Remarks.keywords("""
+    private static final Set<String> IGNORED = Patterns.keywords("""
             nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
@@ -60,24 +59,20 @@ final class KeepalivedPool {
                 Directive.select(virtual.block, "lb_kind|lvs_method"), line -> pool.options.putAll(method(line)));
         Directive.readEach(virtual.block, line -> take(line, listeners));
         if (pool.servers.stream().filter(server -> !server.isBackup).count() > 1) {
-            Directive scheduler = last("lb_algo|lvs_sched").orElse(virtual);
+            Directive scheduler = virtual.last("lb_algo|lvs_sched").orElse(virtual);
             scheduler.read(() -> schedule(scheduler));
         }
         pool.servers.sort(Comparator.comparing(server -> server.isBackup));
-        last("persistence_timeout").ifPresent(this::persistence);
-        last("quorum").ifPresent(this::quorum);
+        virtual.last("persistence_timeout").ifPresent(this::persistence);
+        virtual.last("quorum").ifPresent(this::quorum);
         if (!notices.isEmpty()) {
             String script = notices.values().stream()
                     .collect(Collectors.joining(" ", "case \"$WEIR_TARGET $WEIR_STATUS\" in ", " esac"));
+            List<String> command = List.of("/bin/sh", "-c", script);
             notices.keySet()
-                    .forEach(line -> pool.options.put(
-                            "notify", draft.command(line, "notify-" + name, List.of("/bin/sh", "-c", script))));
+                    .forEach(line -> pool.options.put("notify", draft.command(line, "notify-" + name, command)));
         }
         return pool;
-    }
-
-    private Optional<Directive> last(String keywords) {
-        return virtual.block.stream().filter(line -> line.is(keywords)).reduce((_, last) -> last);
     }
 
     private void take(Directive line, List<ImportedListener> listeners) {
@@ -98,7 +93,7 @@ final class KeepalivedPool {
             case "ops" -> {
                 // "ops" (one-packet scheduling) chooses a server for each datagram. Ignore it for the hash schedulers
                 // "sh" and "mh", because they send a client to the same server anyway.
-                if (last("lb_algo|lvs_sched")
+                if (virtual.last("lb_algo|lvs_sched")
                         .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
                         .isEmpty()) {
                     pool.options.put("per-datagram", "true");
@@ -117,7 +112,7 @@ final class KeepalivedPool {
     private void other(Directive line) {
         if (IGNORED.contains(line.keyword())) {
             line.ignore();
-        } else if (!KeepalivedCheck.INHERITED.contains(line.keyword())) {
+        } else if (!line.is(KeepalivedCheck.INHERITED)) {
             Spelling.mistyped(line.keyword(), COMMON_KEYWORDS)
                     .map(meant ->
                             "keepalived does not know this keyword, and ignores it too; '" + meant + "' may be meant")
@@ -138,9 +133,7 @@ final class KeepalivedPool {
                 }
                 keys.put("mode", ":dsr");
                 keys.put("encapsulation", line.words.contains("gue") ? ":gue" : ":ipip");
-                if (line.words.contains("port")) {
-                    keys.put("gue-port", String.valueOf(line.port(line.word(line.words.indexOf("port") + 1))));
-                }
+                line.valueOf("port").ifPresent(port -> keys.put("gue-port", String.valueOf(line.port(port))));
             }
             default ->
                 line.differs(
@@ -227,7 +220,7 @@ final class KeepalivedPool {
             case "rr", "wrr" -> pool.options.put("algorithm", ":round-robin");
             case "lc", "wlc" -> pool.options.put("algorithm", ":least-connections");
             case "sh", "mh" -> {
-                if (last("sh-port|mh-port|flag-2").isEmpty()) {
+                if (virtual.last("sh-port|mh-port|flag-2").isEmpty()) {
                     pool.options.put("session-persistence", "true");
                 }
             }
@@ -254,7 +247,7 @@ final class KeepalivedPool {
         }
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("timeout-sec", Draft.seconds(seconds * 1000));
-        last("persistence_granularity")
+        virtual.last("persistence_granularity")
                 .ifPresent(mask -> mask.read(() -> {
                     if (mask.word(1).contains(".")) {
                         keys.put("prefix-v4", String.valueOf(MatchKeys.maskLength(mask, mask.word(1))));

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Parses keepalived.conf(5) into directives. The source lines are kept, so that {@link VrrpText} can rewrite them. */
 public final class KeepalivedReader {
@@ -30,7 +31,7 @@ public final class KeepalivedReader {
     record Span(int first, int last) {}
 
     /** Keywords that start a new directive even within a line, as in {@code url { path / status_code 200 }}. */
-    private static final Set<String> INLINE = Remarks.keywords("""
+    private static final Set<String> INLINE = Patterns.keywords("""
             weight path status_code digest connect_port connect_timeout retry nb_get_retry delay_before_retry delay_loop lb_algo lb_kind lvs_sched
             lvs_method protocol persistence_timeout real_server url TCP_CHECK HTTP_GET SSL_GET""");
 
@@ -40,19 +41,15 @@ public final class KeepalivedReader {
     final Map<Directive, Span> spans = new HashMap<>();
 
     private final Draft draft;
-    /** The macro preprocessor; empty if the file is read without expanding macros. */
     private final Optional<KeepalivedMacros> macros;
 
     private final List<Directive> top = new ArrayList<>();
     private final Deque<Directive> open = new ArrayDeque<>();
 
-    KeepalivedReader(Draft draft, String host) {
-        this(draft, Optional.of(new KeepalivedMacros(draft.remarks, host)));
-    }
-
-    private KeepalivedReader(Draft draft, Optional<KeepalivedMacros> macros) {
+    /** @param host the host's name, for expanding macros; null to leave macros unexpanded */
+    KeepalivedReader(Draft draft, @Nullable String host) {
         this.draft = draft;
-        this.macros = macros;
+        this.macros = Optional.ofNullable(host).map(name -> new KeepalivedMacros(draft.remarks, name));
     }
 
     /**
@@ -62,7 +59,7 @@ public final class KeepalivedReader {
      * @throws UncheckedIOException if a file cannot be read or parsed
      */
     public static Unexpanded unexpanded(Path file) {
-        KeepalivedReader reader = new KeepalivedReader(new Draft(), Optional.empty());
+        KeepalivedReader reader = new KeepalivedReader(new Draft(), null);
         try {
             reader.read(file, reader.draft.files.lines(file), 0);
         } catch (IOException | InvalidInput | Unsupported failure) {

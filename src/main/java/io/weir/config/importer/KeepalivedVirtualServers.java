@@ -57,8 +57,7 @@ final class KeepalivedVirtualServers {
     }
 
     private void virtualServer(Directive server) {
-        String name = server.all("protocol")
-                .reduce((_, last) -> last)
+        String name = server.last("protocol")
                 .map(protocol -> protocol.word(1).toUpperCase(Locale.ROOT))
                 .orElse("UDP");
         if (!server.has("protocol")) {

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** Converts the top level of an nginx file and its stream block. The file may also be just that block's body. */
 record NginxFile(Draft draft, List<Directive> top) {
@@ -40,9 +39,7 @@ record NginxFile(Draft draft, List<Directive> top) {
     }
 
     private void http(Directive http) {
-        http.all("server")
-                .filter(NginxFile::isStatusPage)
-                .forEach(page -> draft.remarks.affects(page, Effect.OWN_PAGE));
+        http.all("server").filter(NginxFile::isStatusPage).forEach(page -> page.affects(Effect.OWN_PAGE));
         if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
             http.breaks("Weir does not read HTTP, so these sites are not imported; keep nginx running for this block");
         } else if (http.all("include")
@@ -55,9 +52,8 @@ record NginxFile(Draft draft, List<Directive> top) {
     }
 
     private static boolean isStatusPage(Directive server) {
-        List<Directive> all = Stream.concat(
-                        server.block.stream(), server.block.stream().flatMap(inner -> inner.block.stream()))
-                .toList();
+        List<Directive> all = new ArrayList<>(server.block);
+        server.block.forEach(inner -> all.addAll(inner.block));
         return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
                 && all.stream()
                         .allMatch(inner -> inner.is(STATUS_PAGE_KEYWORDS)

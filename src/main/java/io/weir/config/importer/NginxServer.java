@@ -3,6 +3,7 @@ package io.weir.config.importer;
 
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
+import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,8 +23,8 @@ final class NginxServer {
             (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
             | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""";
     private static final Set<String> SWITCHES =
-            Remarks.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
-    private static final Set<String> SETTINGS = Remarks.keywords("""
+            Patterns.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
+    private static final Set<String> SETTINGS = Patterns.keywords("""
             proxy_pass proxy_timeout proxy_requests proxy_responses proxy_next_upstream_tries proxy_bind preread_timeout
             health_check""");
     private static final long DEFAULT_PROXY_TIMEOUT_MS = 600_000;
@@ -36,10 +37,8 @@ final class NginxServer {
     private final Map<String, String> options = new LinkedHashMap<>();
     /** The directives that take a single value, by keyword. If a keyword is repeated, the last line applies. */
     private final Map<String, Directive> values = new HashMap<>();
-    /** For each prefix, the index of the first allow or deny rule that names it. */
-    private final Map<Cidr, Integer> firstRule = new HashMap<>();
-
-    private final List<Boolean> allows = new ArrayList<>();
+    /** The allow (true) and deny (false) rules. */
+    private final RuleList<Boolean> access = new RuleList<>();
 
     private Routing.Rules rules = _ -> Optional.empty();
     private boolean isRead;
@@ -109,9 +108,8 @@ final class NginxServer {
     }
 
     private boolean isOn(String keyword, boolean fallback) {
-        return value(keyword)
-                .map(directive -> directive.word(1).equalsIgnoreCase("on"))
-                .orElse(fallback);
+        Directive directive = values.get(keyword);
+        return directive == null ? fallback : directive.word(1).equalsIgnoreCase("on");
     }
 
     private Optional<Directive> value(String keyword) {
@@ -137,11 +135,10 @@ final class NginxServer {
         }
         int colon = place.lastIndexOf(':');
         IpAddress address = ImportedListener.address(listen, place.substring(0, Math.max(colon, 0)));
-        boolean isDual = address.equals(ImportedListener.ANY_V6) && listen.words.contains("ipv6only=off");
+        boolean isDual = listen.words.contains("ipv6only=off");
         Protocol protocol = listen.words.contains("udp") ? Protocol.UDP : Protocol.TCP;
-        for (IpAddress one : isDual ? List.of(ImportedListener.ANY_V4, address) : List.of(address)) {
-            listeners.add(new ImportedListener(listen, one, listen.ports(place.substring(colon + 1)), protocol, ""));
-        }
+        PortRange ports = listen.ports(place.substring(colon + 1));
+        listeners.addAll(new ImportedListener(listen, address, ports, protocol, "").perFamily(isDual));
     }
 
     private void rule(Directive rule) {
@@ -150,24 +147,18 @@ final class NginxServer {
             case "unix:" -> List.of();
             default -> List.of(MatchKeys.prefix(rule, rule.word(1)));
         };
-        prefixes.forEach(prefix -> firstRule.putIfAbsent(prefix, allows.size()));
-        allows.add(rule.is("allow"));
+        access.add(Condition.ofClients(Set.copyOf(prefixes)), rule.is("allow"));
         variables.matchKeys.prefixes.addAll(prefixes);
     }
 
-    /** Evaluates the allow and deny rules for a client. The first matching rule applies. */
     private boolean isAllowed(Connection connection) {
-        Cidr clients = connection.clients();
-        int first = allows.size();
-        for (int length = 0; length <= clients.prefixLength() && first > 0; length++) {
-            first = Math.min(first, firstRule.getOrDefault(new Cidr(clients.address(), length), first));
-        }
-        return first == allows.size() || allows.get(first);
+        return access.first(connection).orElse(true);
     }
 
     private void pass(Directive pass) {
-        Function<Connection, String> destination = variables.template(pass, pass.word(1), isOn("ssl_preread", false));
-        boolean isUdp = listeners.stream().allMatch(listener -> listener.protocol() == Protocol.UDP);
+        variables.readsHello = isOn("ssl_preread", false);
+        Function<Connection, String> destination = variables.template(pass, pass.word(1));
+        boolean isUdp = !listensOn(Protocol.TCP);
         boolean isPerDatagram = isPerDatagram();
         int tries = isOn("proxy_next_upstream", true)
                 ? value("proxy_next_upstream_tries").map(line -> line.number(1)).orElse(0)
@@ -244,7 +235,8 @@ final class NginxServer {
             return Routing.of(listener, variables.matchKeys, rules, pass);
         }
         MatchKeys keys = new MatchKeys();
-        List<Map.Entry<NamePattern, NginxServer>> byName = new ArrayList<>();
+        record Named(NamePattern pattern, NginxServer server) {}
+        List<Named> byName = new ArrayList<>();
         for (NginxServer other : all) {
             keys.addAll(other.variables.matchKeys);
             if (other != this && !other.server.has("server_name")) {
@@ -254,19 +246,19 @@ final class NginxServer {
                 other.server.breaks(
                         "this server is unreachable, because the default server of its port lacks 'ssl_preread on'; add that");
             } else {
-                other.names().forEach(pattern -> byName.add(Map.entry(pattern, other)));
+                other.names().forEach(pattern -> byName.add(new Named(pattern, other)));
             }
             if (!other.options.equals(options)) {
                 other.server.breaks(
                         "it becomes a route, which has the timeouts, source and PROXY protocol of its port's default server; make them the same");
             }
         }
-        byName.forEach(named -> keys.add(named.getKey()));
+        byName.forEach(named -> keys.add(named.pattern));
         // Sort by nginx's precedence: exact names first, then wildcards from longest to shortest.
         byName.sort(Comparator.comparingInt(
-                named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
+                named -> named.pattern.below() ? -named.pattern.domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
-        byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
+        byName.forEach(named -> servers.add(Condition.of(named.pattern), named.server));
         // Use the default server's allow and deny rules, because nginx applies them before it reads the SNI name.
         Routing.Rules dispatch = connection ->
                 servers.first(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
@@ -278,23 +270,24 @@ final class NginxServer {
         server.all("server_name")
                 .forEach(line -> line.from(1).stream()
                         .filter(text -> !text.matches("_?"))
-                        .forEach(text -> line.read(() -> names.add(variables.pattern(line, text, true)))));
+                        .forEach(text -> line.read(() -> names.add(NginxVariables.pattern(line, text, true)))));
         return names;
     }
 
     private void options() {
-        value("proxy_bind")
-                .filter(bind -> !bind.word(1).equals("off"))
-                .ifPresent(bind -> bind.read(() -> {
-                    if (bind.word(1).startsWith("$remote_addr")) {
-                        options.put("mode", ":nat");
-                    } else if (bind.word(1).contains("$")) {
-                        throw new Unsupported("the source address is computed; write it as :source-addresses");
-                    } else {
-                        IpAddress source = bind.address(bind.word(1).replaceFirst("^([0-9.]+):.*", "$1"));
-                        options.put("source-addresses", Forms.strings(List.of(source)));
-                    }
-                }));
+        Directive bind = values.get("proxy_bind");
+        if (bind != null && !bind.word(1).equals("off")) {
+            bind.read(() -> {
+                if (bind.word(1).startsWith("$remote_addr")) {
+                    options.put("mode", ":nat");
+                } else if (bind.word(1).contains("$")) {
+                    throw new Unsupported("the source address is computed; write it as :source-addresses");
+                } else {
+                    IpAddress source = bind.address(bind.word(1).replaceFirst("^([0-9.]+):.*", "$1"));
+                    options.put("source-addresses", Forms.strings(List.of(source)));
+                }
+            });
+        }
         if (isOn("proxy_protocol", false)) {
             options.put("proxy-protocol", ":v1");
         }

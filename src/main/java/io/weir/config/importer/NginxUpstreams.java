@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -97,7 +98,7 @@ final class NginxUpstreams {
             draft.remarks.refused(upstream.refusal("this upstream has no server"));
         }
         pool.options.put("algorithm", ":round-robin");
-        Set<String> breakers = new LinkedHashSet<>();
+        SequencedSet<String> breakers = new LinkedHashSet<>();
         Directive.readEach(upstream.block, directive -> {
             switch (directive.keyword()) {
                 case "server" -> pool.servers.add(member(directive, breakers));
@@ -130,8 +131,7 @@ final class NginxUpstreams {
         if (key.contains("$remote_port")) {
             pool.options.put("algorithm", ":maglev");
         } else if (Patterns.matches(key, "\\$(binary_)?remote_addr")) {
-            pool.options.remove("algorithm");
-            pool.options.put("session-persistence", "true");
+            pool.hashClientAddress();
         } else {
             throw new Unsupported(Remarks.ONLY_CLIENT_HASH);
         }
@@ -174,7 +174,7 @@ final class NginxUpstreams {
     }
 
     /** Converts passive checks: nginx retries a failed connection on the next server, and marks servers as down. */
-    private void failover(Pool pool, Use use, Set<String> breakers) {
+    private void failover(Pool pool, Use use, SequencedSet<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
         if (use.isUdp()) {
@@ -185,10 +185,9 @@ final class NginxUpstreams {
             if (retries > 0) {
                 pool.options.put("retries", String.valueOf(retries));
             }
-            breakers.stream()
-                    .findFirst()
-                    .filter(breaker -> !breaker.isEmpty())
-                    .ifPresent(breaker -> pool.options.put("circuit-breaker", breaker));
+            if (!breakers.getFirst().isEmpty()) {
+                pool.options.put("circuit-breaker", breakers.getFirst());
+            }
             if (breakers.size() > 1) {
                 pool.origin.differs("all servers have the max_fails and fail_timeout of the first");
             }

@@ -28,7 +28,8 @@ final class NginxVariables {
     private final Map<String, Directive> assigned = new HashMap<>();
     private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
     private final Set<String> inProgress = new HashSet<>();
-    private boolean readsHello;
+    /** Whether ssl_preread is on. Without it, the TLS server name is empty. */
+    boolean readsHello;
 
     /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */
     NginxVariables(Map<String, Directive> definitions) {
@@ -39,13 +40,8 @@ final class NginxVariables {
         assigned.put(set.word(1).replace("$", ""), set);
     }
 
-    /** Compiles a string with variables. The TLS server name is known only {@code withHello} (ssl_preread on). */
-    Function<Connection, String> template(Directive origin, String text, boolean withHello) {
-        readsHello = withHello;
-        return template(origin, text);
-    }
-
-    private Function<Connection, String> template(Directive origin, String text) {
+    /** Compiles a string with variables. */
+    Function<Connection, String> template(Directive origin, String text) {
         List<Function<Connection, String>> parts = new ArrayList<>();
         Matcher variable = VARIABLE.matcher(text);
         int at = 0;
@@ -56,6 +52,9 @@ final class NginxVariables {
             at = variable.end();
         }
         String rest = text.substring(at);
+        if (parts.isEmpty()) {
+            return _ -> rest;
+        }
         return connection -> {
             StringBuilder value = new StringBuilder();
             parts.forEach(part -> value.append(part.apply(connection)));
@@ -119,7 +118,7 @@ final class NginxVariables {
     }
 
     private Function<Connection, String> map(Directive map) {
-        map.word(2);
+        map.word(2); // throws if the variable's name is missing
         boolean isByName = map.word(1).equals(SERVER_NAME);
         boolean isByClient = map.word(1).equals("$remote_addr");
         Function<Connection, String> key = switch (map.word(1)) {
@@ -167,7 +166,7 @@ final class NginxVariables {
         };
     }
 
-    NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
+    static NamePattern pattern(Directive entry, String text, boolean hasWildcards) {
         NamePattern pattern;
         if (text.startsWith("~")) {
             pattern = NamePattern.regex(text.replaceFirst("^~\\*?", ""), entry);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
@@ -15,6 +17,11 @@ final class Patterns {
     /** Like {@link String#matches}. The regex must be a constant, because the pattern cache has no size limit. */
     static boolean matches(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
+    }
+
+    /** Splits a table of keywords at white space. */
+    static Set<String> keywords(String text) {
+        return Set.copyOf(List.of(text.strip().split("\\s+")));
     }
 
     /** Removes the first match of a regular expression from the text. */

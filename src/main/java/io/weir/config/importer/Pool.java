@@ -35,6 +35,18 @@ final class Pool {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }
 
+    void hashClientAddress() {
+        options.remove("algorithm");
+        options.put("session-persistence", "true");
+    }
+
+    Pool withOnly(Server server) {
+        Pool one = new Pool(origin);
+        one.options.putAll(options);
+        one.servers.add(server.alone());
+        return one;
+    }
+
     static Stream<Server> servers(List<Pool> pools) {
         return pools.stream().flatMap(pool -> pool.servers.stream());
     }

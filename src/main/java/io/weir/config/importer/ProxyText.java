@@ -7,7 +7,6 @@ import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -84,8 +83,8 @@ final class ProxyText {
         if (mode.equals(":full-nat")) {
             remarkServersOnThisHost();
         }
-        clients("allow", routing.allow(), keys);
-        clients("deny", denied(crossesFamilies), keys);
+        keys.put("allow", clients("allow", routing.allow()));
+        keys.put("deny", clients("deny", denied(crossesFamilies)));
         if (routing.needsHello()) {
             keys.put("when-no-name", ":reject");
         }
@@ -93,19 +92,16 @@ final class ProxyText {
             keys.remove("hello-timeout-ms");
         }
         // Like the imported programs, refuse a client whose servers have all failed, or whose route has no pool.
-        if (targets.isChecked
-                || routing.defaultPool().isEmpty()
-                || Stream.of(routing.bySource(), routing.byName())
-                        .anyMatch(routes -> routes.containsValue(Optional.<Pool>empty()))) {
+        if (targets.isChecked || routing.routes().anyMatch(Optional::isEmpty)) {
             keys.put("when-no-target", ":reject");
         }
         if (targets.isChecked) {
-            keys.put("health-check", targets.commonCheck(INDENT + " ".repeat(":health-check".length() + 1)));
+            keys.put("health-check", targets.commonCheck(indentAfter(":health-check ")));
         }
-        routes("sni-routes", "sni-hostname", routing.byName(), keys);
-        routes("source-routes", "source", routing.bySource(), keys);
-        keys.put(
-                "default-target", targets.of(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
+        keys.put("sni-routes", routes("sni-hostname", routing.byName()));
+        keys.put("source-routes", routes("source", routing.bySource()));
+        keys.put("default-target", targets.of(routing.defaultPool(), indentAfter(":default-target [")));
+        keys.values().removeIf(String::isEmpty);
         return Forms.map(keys, INDENT, (key, value) -> ":" + key + (value.startsWith("\n") ? "" : " ") + value);
     }
 
@@ -163,9 +159,11 @@ final class ProxyText {
         } else {
             keys.put("addresses", Forms.strings(addresses));
         }
-        keys.put(
-                ports.size() == 1 ? "port" : "ports",
-                ports.size() == 1 ? Forms.range(first.ports().toString()) : Forms.ranges(ports));
+        if (ports.size() == 1) {
+            keys.put("port", Forms.range(first.ports().toString()));
+        } else {
+            keys.put("ports", Forms.ranges(ports));
+        }
         Stream<String> names = protocols.stream().sorted().map(Keyword::nameOf);
         keys.put("protocols", names.collect(Collectors.joining(" :", "[:", "]")));
         return Forms.map(keys);
@@ -259,21 +257,20 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes an :allow or :deny list. Names an input file with exactly these prefixes, so that later edits apply. */
-    private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
+    /** Formats an :allow or :deny list. Names an input file with exactly these prefixes, so that later edits apply. */
+    private String clients(String key, List<Cidr> prefixes) {
         if (prefixes.isEmpty()) {
-            return;
+            return "";
         }
-        Optional<Path> file = service.files().entrySet().stream()
-                .filter(list -> list.getValue().equals(Set.copyOf(prefixes)))
-                .map(Map.Entry::getKey)
-                .findFirst();
+        Set<Cidr> wanted = Set.copyOf(prefixes);
+        for (var file : service.files().entrySet()) {
+            if (file.getValue().equals(wanted)) {
+                return "{:file " + Forms.string(file.getKey().toAbsolutePath().toString()) + "}";
+            }
+        }
         List<String> texts =
                 prefixes.stream().map(prefix -> Forms.string(text(prefix))).toList();
-        keys.put(
-                key,
-                file.map(path -> "{:file " + Forms.string(path.toAbsolutePath().toString()) + "}")
-                        .orElseGet(() -> Forms.vector(texts, INDENT + " ".repeat(key.length() + 3))));
+        return Forms.vector(texts, indentAfter(":" + key + " ["));
     }
 
     private static String text(Object match) {
@@ -282,13 +279,15 @@ final class ProxyText {
                 : match.toString();
     }
 
-    private void routes(String key, String matchKey, Map<?, Optional<Pool>> routes, Map<String, String> keys) {
+    private static String indentAfter(String start) {
+        return INDENT + " ".repeat(start.length());
+    }
+
+    private String routes(String matchKey, Map<?, Optional<Pool>> routes) {
         List<String> texts = new ArrayList<>();
         routes.forEach((match, pool) -> texts.add("{:" + matchKey + " " + Forms.string(text(match))
                 + (pool.filter(this::hasPersistence).isPresent() ? " :session-persistence true" : "")
-                + INDENT + "  :targets " + targets.of(pool, INDENT + " ".repeat("  :targets [".length())) + "}"));
-        if (!texts.isEmpty()) {
-            keys.put(key, INDENT + "[" + String.join(INDENT + " ", texts) + "]");
-        }
+                + INDENT + "  :targets " + targets.of(pool, indentAfter("  :targets [")) + "}"));
+        return texts.isEmpty() ? "" : INDENT + "[" + String.join(INDENT + " ", texts) + "]";
     }
 }

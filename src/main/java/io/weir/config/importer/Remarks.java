@@ -21,6 +21,10 @@ final class Remarks {
 
     record Remark(Directive about, Severity severity, String text) {
 
+        Line line() {
+            return about.line;
+        }
+
         String message() {
             return about.excerpt() + ": " + text;
         }
@@ -44,7 +48,7 @@ final class Remarks {
             "Weir checks the server's own address; to check another address, write a check of :type :command";
 
     private final Set<Remark> remarks = new LinkedHashSet<>();
-    private final Set<String> refusals = new LinkedHashSet<>();
+    final Set<String> refusals = new LinkedHashSet<>();
     final Set<Directive> ignored = new LinkedHashSet<>();
     final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
 
@@ -57,48 +61,35 @@ final class Remarks {
         return new Directive(this, line, List.of(subject));
     }
 
-    /** Records how a directive behaves differently in Weir, without warning the user. */
-    void affects(Directive about, Effect effect) {
-        effects.add(Map.entry(about, effect));
-    }
-
     void refused(InvalidInput refusal) {
         refusals.add(refusal.line + ": " + refusal.getMessage());
     }
 
     List<Remark> all() {
+        Comparator<Line> inFileOrder = Comparator.comparing(Line::file).thenComparingInt(Line::number);
         return remarks.stream()
-                .sorted(Comparator.comparing(
-                                (Remark remark) -> remark.about().line.file())
-                        .thenComparingInt(remark -> remark.about().line.number()))
+                .sorted(Comparator.comparing(Remark::line, inFileOrder))
                 .toList();
     }
 
     /** Groups remarks that have the same text, severity and file. The groups are in order of first occurrence. */
     static Collection<List<Remark>> grouped(List<Remark> remarks) {
         Map<List<Object>, List<Remark>> groups = new LinkedHashMap<>();
-        remarks.forEach(remark -> groups.computeIfAbsent(
-                        List.of(remark.severity(), remark.about().line.file(), remark.text()), _ -> new ArrayList<>())
-                .add(remark));
+        for (Remark remark : remarks) {
+            List<Object> key = List.of(remark.severity(), remark.line().file(), remark.text());
+            groups.computeIfAbsent(key, _ -> new ArrayList<>()).add(remark);
+        }
         return groups.values();
     }
 
     static List<String> lineNumbers(List<Remark> remarks) {
         return remarks.stream()
-                .map(remark -> String.valueOf(remark.about().line.number()))
+                .map(remark -> String.valueOf(remark.line().number()))
                 .distinct()
                 .toList();
     }
 
-    List<String> refusals() {
-        return List.copyOf(refusals);
-    }
-
     boolean anyBreaks() {
         return remarks.stream().anyMatch(remark -> remark.severity() == Severity.BREAKS);
-    }
-
-    static Set<String> keywords(String text) {
-        return Set.copyOf(List.of(text.strip().split("\\s+")));
     }
 }

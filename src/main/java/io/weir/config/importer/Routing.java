@@ -3,6 +3,7 @@ package io.weir.config.importer;
 
 import io.weir.model.Cidr;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -48,13 +49,14 @@ record Routing(
         return new Evaluation(listener, matchKeys, rules, origin).routing();
     }
 
-    /** Returns the distinct server pools of all routes, starting with the default pool. */
+    /** Returns the pool of each route, starting with the default route. */
+    Stream<Optional<Pool>> routes() {
+        return Stream.of(List.of(defaultPool), bySource.values(), byName.values())
+                .flatMap(Collection::stream);
+    }
+
     List<Pool> pools() {
-        return Stream.of(Stream.of(defaultPool), bySource.values().stream(), byName.values().stream())
-                .flatMap(pools -> pools)
-                .flatMap(Optional::stream)
-                .distinct()
-                .toList();
+        return routes().flatMap(Optional::stream).distinct().toList();
     }
 
     private static final class Evaluation {
@@ -62,7 +64,7 @@ record Routing(
         private final ImportedListener listener;
         private final Rules rules;
         private final Directive origin;
-        private final List<String> names;
+        private final Set<String> names;
         /** The client prefixes, ordered so that a wider prefix precedes the prefixes inside it. */
         private final Set<Cidr> clients = new LinkedHashSet<>();
 
@@ -72,7 +74,7 @@ record Routing(
             this.listener = listener;
             this.rules = rules;
             this.origin = origin;
-            this.names = List.copyOf(matchKeys.names);
+            this.names = matchKeys.names;
             // Start with 0.0.0.0/0 and ::/0, because Weir's wildcard listeners accept both IPv4 and IPv6.
             Stream.concat(
                             ImportedListener.ALL_CLIENTS.stream(),
@@ -80,10 +82,10 @@ record Routing(
                     .filter(prefix -> listener.isWildcard()
                             || prefix.address().family() == listener.address().family())
                     .forEach(clients::add);
+            List<String> samples = new ArrayList<>(List.of(Connection.OTHER_NAME, Connection.NO_HELLO));
+            samples.addAll(names);
             clients.stream()
-                    .filter(prefix -> Stream.concat(
-                                    Stream.of(Connection.OTHER_NAME, Connection.NO_HELLO), names.stream())
-                            .anyMatch(name -> serves(prefix, name)))
+                    .filter(prefix -> samples.stream().anyMatch(name -> serves(prefix, name)))
                     .forEach(served::add);
         }
 
@@ -132,11 +134,10 @@ record Routing(
         }
 
         private Map<String, Optional<Pool>> byName() {
-            Set<String> known = Set.copyOf(names);
             Map<String, Optional<Pool>> byName = new LinkedHashMap<>();
             for (String name : names) {
                 String wildcard = "*" + Patterns.without(name, "^[^.*]*");
-                String otherwise = known.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
+                String otherwise = names.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
                 if (!isRoutedAlike(name, otherwise)) {
                     List<Optional<Pool>> pools = served.stream()
                             .map(prefix -> pool(prefix, name))

@@ -43,10 +43,9 @@ final class TargetsText {
         // A target with its own :type inherits none of the keys :send, :expect, :steps and :command from the proxy. If
         // the targets differ in :type or in any of those keys, each target needs its own :type. In that case, write
         // only the interval, the timeout and the thresholds on the proxy.
-        if (!common.containsKey("type")
-                || checks.stream()
-                        .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
-                                .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
+        boolean differInContent = Stream.of("command", "send", "expect", "steps")
+                .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
+        if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING);
         }
         // Write :interval-ms and :timeout-ms on the proxy only if the targets agree on both values.

@@ -95,7 +95,7 @@ final class VrrpText {
                         !obsolete.contains(script) && !script.wordOr(1, "").startsWith("weir_"))
                 .forEach(script -> notes.add(script.line + ": " + script.excerpt()
                         + ": it stays; remove it if it fails without the old program, or this host gets no VIP"));
-        draft.remarks.all().forEach(remark -> notes.add(remark.about().line + ": " + remark.message()));
+        draft.remarks.all().forEach(remark -> notes.add(remark.line() + ": " + remark.message()));
         return Optional.of(file(text, notes));
     }
 
