@@ -47,7 +47,6 @@ public final class CliJson {
         }
     }
 
-    /** Writes a value on one line. */
     public static String line(Object view) {
         return Writing.MAPPER.valueToTree(view).toString();
     }

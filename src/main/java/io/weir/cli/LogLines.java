@@ -42,7 +42,6 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
 
-    /** Prefixes each line of the text with its syslog priority, for the systemd journal. */
     static String withPriority(Level level, String text) {
         return priority(level) + text.replaceAll("\n(?=.)", "\n" + priority(level));
     }

@@ -41,7 +41,6 @@ public final class ViewReader {
         @Nullable
         Object read(JsonNode json);
 
-        /** Converts the value at the parser's current token. */
         default @Nullable Object parse(JsonParser parser) throws IOException {
             return read(CliJson.tree(parser));
         }

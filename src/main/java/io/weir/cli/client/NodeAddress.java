@@ -182,7 +182,6 @@ public record NodeAddress(
         return key;
     }
 
-    /** Turns an error response of the admin API into a message and an exit code. */
     CommandFailure refusal(int status, ErrorView error) {
         String message = error.error().isEmpty() ? "HTTP " + status : error.error();
         String node = "the node at " + url;

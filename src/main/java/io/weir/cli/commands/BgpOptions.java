@@ -61,7 +61,6 @@ final class BgpOptions {
                         networks));
     }
 
-    /** Returns the values of --source-address without their prefix lengths. */
     static List<String> addresses(List<String> sources) {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }

@@ -144,7 +144,6 @@ final class ClusterCommand extends NodeCommand {
         markFailedIf(!differences(view).isEmpty());
     }
 
-    /** Prints one line for each peer or file whose configuration differs from the one that this node runs. */
     private void printSummary(JsonNode diff) {
         DifferencesView view = ViewReader.read(diff, DifferencesView.class);
         for (String other : differences(view).keySet()) {
@@ -152,7 +151,6 @@ final class ClusterCommand extends NodeCommand {
         }
     }
 
-    /** Shows how a node's configuration differs from those of its peers and from its own file. */
     private void print(DifferencesView view) {
         differences(view).forEach((other, changes) -> {
             out().println("this node -> " + other + ":");

@@ -167,7 +167,7 @@ final class ConnectionsCommand extends PrintingCommand {
         }
     }
 
-    /** A failure after the first rows is final, because a fallback to the pinned flow table would repeat those rows. */
+    /** Once rows are printed, a failure must not cause the fallback to the pinned flow table, which repeats them. */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

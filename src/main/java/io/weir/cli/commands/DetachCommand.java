@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
-import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeAddress;
 import io.weir.model.NodeLocation;
@@ -49,7 +48,6 @@ final class DetachCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    /** @throws CommandFailure if -c and --pin-path disagree, or the file's pin path cannot be determined */
     private Path path() {
         if (pins != null) {
             NodeAddress.requirePinPath(pins, config, services(), this::note);

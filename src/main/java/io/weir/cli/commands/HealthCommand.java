@@ -125,7 +125,6 @@ final class HealthCommand extends NodeCommand {
         markFailedIf(!result.success());
     }
 
-    /** Prints the targets. If health checks are divided among nodes, a column shows which nodes check each target. */
     private void print(List<TargetRow> rows) {
         boolean isShared =
                 rows.stream().anyMatch(row -> !row.health().checkedBy().isEmpty());

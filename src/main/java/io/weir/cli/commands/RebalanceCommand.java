@@ -28,7 +28,6 @@ import picocli.CommandLine.Parameters;
         Example: weir rebalance db --rate 10""")
 final class RebalanceCommand extends NodeCommand {
 
-    /** The number of progress lines that a whole rebalance prints. */
     private static final int PROGRESS_LINES = 5;
 
     @Parameters(paramLabel = "PROXY", description = "The proxy's name")

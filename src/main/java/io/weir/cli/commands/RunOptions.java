@@ -61,12 +61,10 @@ final class RunOptions {
             description = "Reload whenever the configuration file changes")
     private boolean watch;
 
-    /** Uses the positional argument as the configuration file. Throws if -c names a different file. */
     void config(FileArgument argument) {
         config = argument.or(config);
     }
 
-    /** Whether there is a configuration to run, either from the options or in the default file. */
     boolean hasConfiguration() {
         return !interfaces.isEmpty()
                 || config != null
@@ -101,7 +99,6 @@ final class RunOptions {
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
     }
 
-    /** The configuration file from the command line, from WEIR_CONFIG, or the default, in that order. */
     static Path config(@Nullable Path given, CommandServices services) {
         return services.pathOr(given, "WEIR_CONFIG").orElse(DEFAULT_CONFIG);
     }

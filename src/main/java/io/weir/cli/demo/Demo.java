@@ -84,7 +84,6 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    /** Runs the demo, and throws {@link DemoFailure} if a check fails. */
     public void play() {
         Thread mainThread = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(mainThread)));
@@ -156,7 +155,6 @@ public final class Demo implements AutoCloseable {
                 "every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
     }
 
-    /** Kills weir during a download, and starts it again during another one. */
     private DemoProcess restartWeir(DemoProcess weir) {
         out.println();
         DemoProcess first = startDownload(DemoNetwork.VIP_V4, SHORT_DOWNLOAD);

@@ -83,12 +83,10 @@ public final class DemoClient {
         server = new InetSocketAddress(InetAddress.ofLiteral(address), port);
     }
 
-    /** Makes TCP connections with one request each, and prints the number of answers from each server. */
     void http(int connections) throws IOException, InterruptedException {
         countAnswers(connections, this::request);
     }
 
-    /** Runs a download and prints the progress in percent. Fails if the content is wrong. */
     void download(long bytes, long bytesPerSecond) throws IOException {
         CRC32C checksum = new CRC32C();
         long received = 0;

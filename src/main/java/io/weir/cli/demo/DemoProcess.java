@@ -57,7 +57,6 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Waits for a new line of output that matches, and returns that line. */
     String await(Predicate<String> wanted) {
         int seen = output.size();
         awaitCondition(() -> output.size() > seen && wanted.test(output.getLast()));

@@ -34,7 +34,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return new ServerShares(counts, weights);
     }
 
-    /** The server names as column headings for {@link #shares}. */
     static String headings(Map<String, Integer> weights) {
         return weights.keySet().stream().sorted().map("%8s"::formatted).collect(Collectors.joining());
     }

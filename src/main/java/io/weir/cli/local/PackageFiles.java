@@ -45,7 +45,6 @@ public final class PackageFiles {
                 + ".SH SEE ALSO\n.BR weir (8)\n";
     }
 
-    /** Describes all configuration keys as an EDN comment, with one line per key. */
     static String explanation() {
         StringBuilder text = new StringBuilder();
         KeyTable.all().forEach((heading, rows) -> {

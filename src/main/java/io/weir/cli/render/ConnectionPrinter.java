@@ -71,7 +71,6 @@ public final class ConnectionPrinter {
             return lastText;
         }
 
-        /** Hides the column until {@code needed} is true for a printed row. */
         Column onlyIf(Predicate<ConnectionView> needed) {
             neededBy = needed;
             visible = false;

@@ -25,7 +25,6 @@ final class PoolTables {
                 .orElse(proxyName);
     }
 
-    /** Returns the first cell of a target's row. */
     static String label(String targetId, Optional<String> name, Optional<String> foundIn) {
         String label = name.isPresent() ? "  " + targetId + " " + name.get() : "  ".concat(targetId);
         return foundIn.isPresent() && !foundIn.get().equals(targetId) ? label + " from " + foundIn.get() : label;

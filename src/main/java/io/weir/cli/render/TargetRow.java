@@ -106,7 +106,6 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         tables.print(out);
     }
 
-    /** Groups rows by the title of their pool, and keeps their order. */
     static Map<String, List<TargetRow>> byPool(List<TargetRow> rows) {
         Map<String, List<TargetRow>> pools = new LinkedHashMap<>();
         for (TargetRow row : rows) {
@@ -116,7 +115,6 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return pools;
     }
 
-    /** Returns where a discovered target was found; empty for other targets. */
     Optional<String> foundIn() {
         return TargetSource.parse(health.destination()).map(TargetSource::text);
     }

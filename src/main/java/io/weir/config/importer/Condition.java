@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, to save memory: many rules may share a set, and each indexes every key. */
+    /** Larger key sets are not indexed, to save memory: the index has one entry for each key of each rule. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -9,7 +9,8 @@ import java.util.Set;
 /**
  * A sample connection for evaluating imported rules. It represents all connections that match the same rules.
  *
- * @param clients the client addresses, except for smaller subnets that appear in a rule
+ * @param clients the client addresses, except for smaller subnets that appear in a rule. For example, 10.0.0.0/8 does
+ *     not include 10.1.0.0/16 if a rule names that subnet
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {

@@ -173,7 +173,6 @@ public final class Directive {
         return refusal("the file ends before the '}' of this " + keyword());
     }
 
-    /** The start of the directive, to identify it in messages. */
     String excerpt() {
         String text = String.join(" ", words);
         return text.codePointCount(0, text.length()) <= EXCERPT

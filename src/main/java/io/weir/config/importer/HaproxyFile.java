@@ -157,7 +157,7 @@ final class HaproxyFile {
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
-    /** Converts a section. It is cached before it is read, because a "listen" can name itself as its backend. */
+    /** Caches a section before converting it, or a "listen" that names itself as its backend would recurse forever. */
     HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {

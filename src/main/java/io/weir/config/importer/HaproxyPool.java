@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
 /** Converts the servers and the balancing settings of an HAProxy backend. */
 final class HaproxyPool {
 
-    /** The HAProxy server options that take a value. */
     private static final Set<String> WITH_VALUE = Patterns.keywords("""
             weight maxconn inter rise fall port addr fastinter downinter slowstart on-marked-down on-marked-up on-error error-limit observe source usesrc
             track check-sni sni verify verifyhost ca-file crt cookie id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net

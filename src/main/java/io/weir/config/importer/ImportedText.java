@@ -70,7 +70,6 @@ final class ImportedText {
         }
     }
 
-    /** Generates the file, with the additional settings in {@code extraSettings} (values in EDN). */
     String text(Map<String, String> extraSettings) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Proxy, List<Remarks.Remark>> remarks = new HashMap<>();

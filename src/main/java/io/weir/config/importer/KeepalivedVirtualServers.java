@@ -24,7 +24,6 @@ final class KeepalivedVirtualServers {
         this.draft = draft;
     }
 
-    /** Whether a top-level directive configures IPVS. */
     static boolean isIpvsBlock(Directive directive) {
         return directive.is("virtual_server(_group)?|local_address_group|SSL");
     }

@@ -57,7 +57,6 @@ record NamePattern(String domain, boolean itself, boolean below) {
                 + "' is not a valid server name; write whole names, or suffixes in the original program's syntax");
     }
 
-    /** Returns the SNI route names for this pattern: the domain, {@code *.domain}, or both. */
     List<String> keys() {
         if (!below) {
             return List.of(domain);

@@ -12,7 +12,6 @@ record NginxFile(Draft draft, List<Directive> top) {
 
     private static final String PROCESS_KEYWORDS =
             "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine";
-    /** The directives allowed in a server block that serves only nginx's status page. */
     private static final String STATUS_PAGE_KEYWORDS =
             "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
                     + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header";

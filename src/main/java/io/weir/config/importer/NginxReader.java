@@ -85,7 +85,6 @@ record NginxReader(Draft draft, Path main) {
             isInHttp = wasInHttp;
         }
 
-        /** Reads one directive, up to its semicolon or opening brace. */
         private Directive directive() {
             Line start = new Line(file, line);
             draft.files.countDirective(start);

@@ -195,7 +195,6 @@ final class NginxServer {
         return listeners.stream().anyMatch(listener -> listener.protocol() == protocol);
     }
 
-    /** This server's listeners, keyed by address, port and protocol. */
     Map<Object, ImportedListener> sockets() {
         Map<Object, ImportedListener> sockets = new LinkedHashMap<>();
         listeners.forEach(one -> sockets.put(one.socket(), one));
