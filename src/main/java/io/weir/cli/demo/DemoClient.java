@@ -72,7 +72,7 @@ public final class DemoClient {
                     countAnswers(count, client::datagram);
                 }
                 if (mode.equals("download")) {
-                    client.download(bytes, bytesPerSecond);
+                    client.download(bytes, bytesPerSecond, System.in);
                 }
             }
             return ExitCode.DONE;
@@ -87,7 +87,8 @@ public final class DemoClient {
         countAnswers(connections, this::request);
     }
 
-    void download(long bytes, long bytesPerSecond) throws IOException {
+    /** Pauses halfway until {@code gate} reaches end of file, so that the download outlasts even a slow restart. */
+    void download(long bytes, long bytesPerSecond, InputStream gate) throws IOException {
         CRC32C checksum = new CRC32C();
         long received = 0;
         try (Socket socket = new Socket()) {
@@ -100,6 +101,9 @@ public final class DemoClient {
                 if (received * 100 / bytes > percent) {
                     percent = received * 100 / bytes;
                     System.out.println(percent);
+                    if (percent >= 50) {
+                        gate.readAllBytes();
+                    }
                 }
             }
         }

@@ -36,7 +36,6 @@ final class DemoProcess implements AutoCloseable {
         command.addAll(arguments);
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
-            process.getOutputStream().close();
         } catch (IOException e) {
             throw new DemoFailure("cannot start nsenter: install the package util-linux", e);
         }
@@ -85,7 +84,13 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
+    /** Closes the process's input, waits for a successful exit, and returns the output. */
     List<String> finish() {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         awaitCondition(() -> hasEnded);
         if (process.exitValue() != 0) {
             throw failure("failed");
@@ -95,10 +100,6 @@ final class DemoProcess implements AutoCloseable {
 
     void kill() {
         process.destroyForcibly().onExit().join();
-    }
-
-    boolean isAlive() {
-        return process.isAlive();
     }
 
     long pid() {

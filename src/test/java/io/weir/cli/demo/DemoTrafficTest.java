@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -63,7 +64,7 @@ class DemoTrafficTest {
                 }
             });
             try {
-                client(server).download((long) CHUNKS * Payload.CHUNK_BYTES, 1 << 30);
+                client(server).download((long) CHUNKS * Payload.CHUNK_BYTES, 1 << 30, InputStream.nullInputStream());
                 return "";
             } catch (IOException refused) {
                 return refused.getMessage();
