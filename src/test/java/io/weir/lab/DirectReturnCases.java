@@ -213,8 +213,8 @@ abstract class DirectReturnCases {
         Map<String, String> health = health();
         for (String family : List.of("-4", "-6")) {
             ports().forEach(port -> assertThat(health.get("p" + port + family)).startsWith("healthy"));
-            assertThat(health.get("p7005" + family)).contains("it lacks that address or the tunnel");
-            assertThat(health.get("p7003" + family)).contains("it answers at its own address, but not at the VIP");
+            awaitHint("p7005" + family, "it lacks that address or the tunnel");
+            awaitHint("p7003" + family, "it answers at its own address, but not at the VIP");
             assertThat(health.get("p7004" + family)).doesNotContain("at its own address");
         }
     }
@@ -231,6 +231,11 @@ abstract class DirectReturnCases {
         } finally {
             office.near.sysctl("net.ipv4.conf.all.arp_ignore=1");
         }
+    }
+
+    /** The hint needs a second connection with a short timeout, so a check on a busy host may fail without a hint. */
+    private void awaitHint(String proxy, String hint) {
+        Await.until(proxy + " reports: " + hint, () -> health().get(proxy).contains(hint));
     }
 
     private List<String> doctor() {
