@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Adapts the configuration's reader and writer to the admin API: omits secrets, and converts errors. */
+/** Adapts the configuration's reader and writer to the admin API. */
 public final class ConfigCodec {
 
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
@@ -25,12 +25,11 @@ public final class ConfigCodec {
 
     private ConfigCodec() {}
 
-    /** Converts the whole configuration to nested maps, leaving out secrets. */
     public static Map<String, Object> tree(Desired desired) {
         return HiddenSecrets.hide(ConfigTree.of(desired));
     }
 
-    /** Like {@link #tree}, but also hides the arguments of external commands, for read-only API clients. */
+    /** Hides the arguments of external commands from read-only API clients, in addition to the secrets. */
     public static Map<String, Object> readOnlyTree(Desired desired) {
         var commands = Secrets.withoutArguments(desired.settings().commands());
         return tree(new Desired(desired.proxies(), desired.settings().withCommands(commands)));
@@ -44,7 +43,6 @@ public final class ConfigCodec {
         }
     }
 
-    /** Converts configuration errors to an HTTP error, with line numbers if the configuration came from a file. */
     public static HttpError refusal(ConfigException refused) {
         String file = refused.fileName();
         return HttpError.invalid(MappedList.of(refused.errors(), error -> {

@@ -34,7 +34,7 @@ public final class HiddenSecrets {
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /** Adds missing secrets to a configuration tree. The function {@code secret} looks one up by its key path. */
+    /** @param secret looks up a secret by its key path */
     public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {

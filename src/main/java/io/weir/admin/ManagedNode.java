@@ -38,14 +38,13 @@ import java.util.stream.Stream;
 /**
  * The parts of the node that the admin API can read or change.
  *
- * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
- * @param reload reloads the configuration; empty if the node has no configuration file
+ * @param notices subscribes to changes of targets, VIPs and peers; takes the size of the subscriber's queue
+ * @param reload empty if the node has no configuration file
  * @param vips the node's role in each VRRP instance
  * @param peerRoles the VRRP roles that a peer reports
  * @param obstacles host settings that block traffic, one line each; slow to compute
  * @param sources the source addresses that targets see
  * @param firstChecks a message while a starting node waits for its first health checks; otherwise empty
- * @param isOwn tests whether an address belongs to this host
  */
 public record ManagedNode(
         Operations operations,
@@ -73,19 +72,18 @@ public record ManagedNode(
         RefusedCalls refused,
         String version) {
 
-    /** The current global settings. They supply the defaults for proxies and targets that a request adds. */
     public Settings settings() {
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Finds a proxy, or throws. Call this before parsing the request body, so that a wrong name is the first error. */
+    /** Call this before parsing the request body, so that an unknown proxy is reported before errors in the body. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
     /**
-     * Refuses a request that would make the node read targets from a file, unless a running proxy already uses that
-     * file. API callers must not be able to make the node read arbitrary files.
+     * API callers must not make the node read arbitrary files. So a request may name a file of targets only if a
+     * running proxy already uses that file.
      */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
@@ -106,7 +104,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** True only for a forced standby that could not be saved to disk. */
+        /** True if the operator forced the standby although the node could not save that state to disk. */
         boolean endsWithReboot();
 
         /**
@@ -124,20 +122,20 @@ public record ManagedNode(
     /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
     public interface Reload {
 
-        /** Reloads the configuration file. If {@code dryRun} is set, only reports what would change. */
         Outcome file(boolean dryRun);
 
         /** Applies parsed JSON with the keys of the configuration file. It stays in force until the next reload. */
         Outcome sent(Object tree, boolean dryRun);
     }
 
-    /** A node's configuration history, and comparisons of the running configuration with the peers and the file. */
     public interface Configurations {
 
-        /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */
+        /** Empty unless {@code :revisions} is enabled. */
         Optional<? extends Revisions> revisions();
 
-        /** The differences from each live peer, by name; empty for a peer that does not report its configuration. */
+        /**
+         * The configuration differences, by peer name. A value is empty if that peer does not report its configuration.
+         */
         Map<String, Optional<List<Change>>> toPeers();
 
         /** The differences from the node's configuration file; empty if the node has no file, or uses revisions. */

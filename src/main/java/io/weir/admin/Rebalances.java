@@ -6,16 +6,15 @@ import io.weir.model.Endpoint;
 import java.util.List;
 import java.util.Optional;
 
-/** Resets the surplus connections of a proxy's overloaded targets, so that their clients reconnect to the others. */
+/** Resets some connections of overloaded targets, so that their clients reconnect to less loaded targets. */
 public interface Rebalances {
 
-    /** How many connections a rebalance resets per second by default. */
+    /** Resets per second. */
     int DEFAULT_RATE = 50;
 
     int MAX_RATE = 10_000;
 
     enum RebalanceStatus {
-        /** The rebalance has not started. */
         PLANNED,
         RUNNING,
         BALANCED,
@@ -62,7 +61,7 @@ public interface Rebalances {
         RebalanceView stop(String reason);
     }
 
-    /** Returns what a rebalance would do now. Throws RefusedException if the proxy cannot be rebalanced. */
+    /** Throws RefusedException if the proxy cannot be rebalanced. */
     RebalanceView plan(String proxy);
 
     /** Throws RefusedException if the proxy cannot be rebalanced, or is being rebalanced already. */

@@ -24,7 +24,7 @@ public final class RefusedCalls {
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
     public enum Reason {
-        /** A request without an API key. It is not logged, because browsers always try without a key first. */
+        /** Not logged, because browsers always try without a key first. */
         NO_KEY(401, "unauthorized", ""),
         WRONG_KEY(401, "unauthorized", "with a wrong key"),
         TOO_MANY_WRONG_KEYS(429, "too-many-wrong-keys", "after too many wrong keys"),
@@ -61,7 +61,6 @@ public final class RefusedCalls {
         }
     }
 
-    /** Counts and logs a denied request, and returns the error to throw. */
     public HttpError refuse(Reason reason, IpAddress caller, String message) {
         Tally tally = Objects.requireNonNull(tallies.get(reason));
         tally.count.incrementAndGet();
@@ -77,7 +76,6 @@ public final class RefusedCalls {
         };
     }
 
-    /** The number of denied requests for each reason, including zeros. */
     public Map<String, Long> counts() {
         Map<String, Long> byLabel = new TreeMap<>();
         tallies.forEach((reason, tally) -> byLabel.put(reason.name().toLowerCase(Locale.ROOT), tally.count.get()));

@@ -1,12 +1,11 @@
 /**
- * The admin API, which exposes the Java API as HTTP and JSON. This package holds the error responses, the shared Jetty
- * setup, the interface to the node ({@link io.weir.admin.ManagedNode}) and the adapter for the configuration parser
- * ({@link io.weir.admin.ConfigCodec}). Each subpackage uses only those listed before it:
+ * The admin API, which exposes the Java API as HTTP and JSON. Each subpackage uses only those listed before it:
+ *
  * <ul>
- * <li>{@code views}: the node's state as JSON
- * <li>{@code routes}: the operations
- * <li>{@code openapi}: the document that describes the operations
- * <li>{@code server}: the listener, keys, limits and the dashboard
+ *   <li>{@code views}: the node's state as JSON
+ *   <li>{@code routes}: the operations
+ *   <li>{@code openapi}: the document that describes the operations
+ *   <li>{@code server}: the listener, keys, limits and the dashboard
  * </ul>
  *
  * <p>{@code metrics} serves Prometheus metrics on a port of its own.

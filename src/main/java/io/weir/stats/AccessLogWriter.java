@@ -33,7 +33,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCH_LINES = 256;
 
-    /** The maximum number of buffered lines. Each takes up to 400 bytes, and together they may use 1/16 of the heap. */
+    /** A buffered line takes up to 400 bytes, and all lines together may use 1/16 of the heap. */
     static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -59,7 +59,6 @@ final class AccessLogWriter implements AutoCloseable {
     private long lostBefore;
     private long lastLossNanos;
 
-    /** @param failures the number of failed write attempts */
     record Counts(long written, long lost, long failures) {}
 
     static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
@@ -112,7 +111,7 @@ final class AccessLogWriter implements AutoCloseable {
         return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(cause -> file.path() + ": " + cause));
     }
 
-    /** Reads the count of dropped lines itself, because an unresponsive disk may block the writer's thread. */
+    /** Status requests also call this, because an unresponsive disk may block the writer's thread. */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = ended.lost();
         if (lost != lostBefore) {
@@ -122,13 +121,11 @@ final class AccessLogWriter implements AutoCloseable {
         return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
     }
 
-    /** Clears the warning about dropped log lines. Called once the log file can be written again. */
     private synchronized void forgetLosses() {
         lostBefore = ended.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
     }
 
-    /** Opens the file again before the next line, because a log rotation has moved the old one away. */
     void reopen() {
         reopen = true;
     }
@@ -149,7 +146,6 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    /** Takes the next batch of lines, unless the previous one is still unwritten. Returns whether there are lines. */
     private boolean fillPending() {
         if (pending.isEmpty()) {
             pending = take(BATCH_LINES);
@@ -233,7 +229,6 @@ final class AccessLogWriter implements AutoCloseable {
         }
     }
 
-    /** Tries once to write the remaining lines. If that fails, they are lost. */
     void finish() {
         while (fillPending()) {
             flush();
@@ -245,8 +240,6 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * Reports the lines that could not be written to the access log.
-     *
      * @param lines the number of lines lost since the process started. Changing the log settings does not reset it
      * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
      *     written, and for a minute after the buffer overflowed.

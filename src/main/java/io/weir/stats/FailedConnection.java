@@ -31,7 +31,7 @@ public record FailedConnection(
         return detail.map(Reason::text);
     }
 
-    /** Whether the filter selects this attempt. A failed attempt has no state, so a filter by state never matches. */
+    /** A failed attempt has no state, so a filter by state never matches. */
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)

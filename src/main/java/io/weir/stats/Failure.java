@@ -20,7 +20,6 @@ public enum Failure {
         this.meaning = meaning;
     }
 
-    /** The failure's name, as shown in metrics, the status and the access log. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

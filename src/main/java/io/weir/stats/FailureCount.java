@@ -11,7 +11,6 @@ import java.util.Optional;
 /** A count of failed connections. {@code target} is empty if they failed before a target was chosen. */
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 
-    /** The counts for the proxies and targets that still exist, sorted. */
     public static List<FailureCount> of(
             DataPathCounts counts, Map<Integer, String> proxies, Map<Integer, Endpoint> targets) {
         List<FailureCount> known = new ArrayList<>();

@@ -24,7 +24,7 @@ public final class FailureLog implements AutoCloseable {
 
     sealed interface Entry permits FailedConnection, Omitted {}
 
-    /** A log entry that gives the number of failed connections that were not logged, because there were too many. */
+    /** Stands for failed connections that came too fast to be logged individually. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;
@@ -84,7 +84,7 @@ public final class FailureLog implements AutoCloseable {
                 .toList();
     }
 
-    /** The latest failed connections of each kind. Unlike {@link #latest}, this does not scan the flow table. */
+    /** Unlike {@link #latest}, this omits pending handshakes, and so does not scan the flow table. */
     public synchronized List<FailedConnection> recorded() {
         read();
         return latest.values().stream().flatMap(Deque::stream).toList();
@@ -95,7 +95,6 @@ public final class FailureLog implements AutoCloseable {
         scheduler.close();
     }
 
-    /** Reads the failed connections that the data path has recorded. */
     public interface FailureSource {
 
         /** Calls {@code reader} for each connection that has failed since the previous read. Not thread-safe. */

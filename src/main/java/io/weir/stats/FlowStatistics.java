@@ -23,13 +23,12 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /** Starts reading. Queued events are handled at once, so set up the proxy names and the access log first. */
+    /** Set up the proxy names and the access log first, because queued events are handled at once. */
     public void start() {
         stream.start();
         failures.start();
     }
 
-    /** Starts, stops or changes the access log, if the settings differ from the present ones. */
     public synchronized void accessLog(AccessLog wanted) {
         if (wanted.equals(settings)) {
             return;
@@ -41,7 +40,7 @@ public final class FlowStatistics implements AutoCloseable {
         settings = wanted;
     }
 
-    /** Reports the lines that the access log has lost, and the current cause. Never waits for the disk. */
+    /** Never waits for the disk. */
     public AccessLogLoss accessLogLoss() {
         Logging present = logging;
         AccessLogLoss loss =
@@ -49,7 +48,7 @@ public final class FlowStatistics implements AutoCloseable {
         return new AccessLogLoss(present.lostEarlier() + loss.lines(), loss.reason());
     }
 
-    /** Opens the access log again after a log rotation. The writer also notices a rotation by itself. */
+    /** The writer also notices a log rotation without this call. */
     public synchronized void reopenAccessLog() {
         logging.writer().ifPresent(AccessLogWriter::reopen);
     }

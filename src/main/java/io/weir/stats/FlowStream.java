@@ -25,7 +25,7 @@ public final class FlowStream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The pause after a batch when flow replication is on. Replication needs each event quickly. */
+    /** The pause between batches is shorter with flow replication, which needs each event quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     /** The longest sleep. During an upgrade, old BPF programs may still run, and they do not wake this reader. */
@@ -48,7 +48,6 @@ public final class FlowStream implements AutoCloseable {
     /** The callback for flow replication. It receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** Handles one event. {@code raw} is the event in the data path's original form, with its time and mode. */
         void seen(FlowEvent event, RawEvent raw);
 
         /** Called on a connection's FIN or RST. This event is not published to the stream's subscriptions. */
@@ -58,7 +57,6 @@ public final class FlowStream implements AutoCloseable {
     /**
      * @param source the event source, which is closed with the stream
      * @param consumer receives every event on the reader's thread; must not block
-     * @param observer the callback for flow replication; if it is present, the reader pauses less between batches
      */
     public FlowStream(
             EventSource source, IndexLookup names, Consumer<FlowEvent> consumer, Optional<Observer> observer) {
@@ -75,17 +73,14 @@ public final class FlowStream implements AutoCloseable {
         return this;
     }
 
-    /** Subscribes to all future events. {@code capacity} is the size of the subscriber's queue, at least 1. */
     public Subscription<FlowEvent> subscribe(int capacity) {
         return all.subscribe(capacity);
     }
 
-    /** Like {@link #subscribe}, but each event also has the source address that the target sees after NAT. */
     public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
         return sourced.subscribe(capacity);
     }
 
-    /** Like {@link #subscribeWithSources}, but only for the events of connections that have ended. */
     public Subscription<Sourced<Closed>> subscribeToEnds(int capacity) {
         return ends.subscribe(capacity);
     }
@@ -154,7 +149,6 @@ public final class FlowStream implements AutoCloseable {
         }
     }
 
-    /** Stops reading. Unread events stay in the buffer for the next reader. */
     @Override
     public void close() {
         closed = true;

@@ -11,15 +11,11 @@ import java.util.Locale;
  * reset the connection instead.
  */
 public enum HelloOutcome {
-    /** An SNI route matches the server name. */
     ROUTED,
-    /** No SNI route matches the server name. */
     UNKNOWN_NAME,
-    /** The ClientHello has no server name. */
     NO_NAME,
     /** The ClientHello has inconsistent lengths, or its server name lies beyond the bytes that can be buffered. */
     UNREADABLE,
-    /** The client's first bytes are not TLS. */
     NOT_TLS,
     /** The client sent nothing before the timeout. */
     SILENT,

@@ -41,7 +41,7 @@ public final class Latencies {
      */
     public record TargetLatencies(Distribution handshake, Distribution duration) {}
 
-    /** Records an event. Only one thread may call this at a time. */
+    /** Only one thread may call this at a time. */
     void add(FlowEvent event) {
         event.connection().target().ifPresent(target -> {
             switch (event) {

@@ -15,14 +15,13 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Formats a line of the access log, without the line end. No part of it comes from the payload of a packet. Names are
- * escaped, so that they cannot end a line or a field.
+ * Formats a line of the access log, without the line end. A line never contains packet payload. Names are escaped, so
+ * that they cannot end a line or a field.
  *
  * @param zone the time zone for the common log format; JSON uses UTC
  */
 record LogFormat(AccessLog.Format format, ZoneId zone) {
 
-    /** The time format of the common log format: {@code 10/Oct/2000:13:55:36 -0700}. */
     private static final DateTimeFormatter CLF_TIME =
             DateTimeFormatter.ofPattern("dd/MMM/yyyy:HH:mm:ss Z", Locale.ROOT);
 
@@ -96,7 +95,6 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
         }
     }
 
-    /** Formats a log line as a JSON object, with an RFC 3339 timestamp. */
     private static String json(Line line) {
         Flow.Totals totals = line.totals();
         return "{\"time\":" + quoted(line.time().truncatedTo(ChronoUnit.MILLIS).toString())
@@ -140,12 +138,11 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
                 + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
-    /** Quotes text as an ASCII-only JSON string (RFC 8259, section 7). Also used for the common log format. */
+    /** The result is an ASCII-only JSON string (RFC 8259, section 7). */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }
 
-    /** Formats an unquoted field of the common log format. Spaces are escaped, and an empty field becomes "-". */
     private static String unquoted(String text) {
         return text.isEmpty() ? "-" : escaped(text).replace(" ", "\\u0020");
     }

@@ -19,7 +19,6 @@ import java.util.Optional;
  */
 final class RotatingFile implements AutoCloseable {
 
-    /** The number of bytes at the end of the file that are searched for the last complete line. */
     private static final int MAX_LINE_BYTES = 65536;
 
     private final Path path;
@@ -29,9 +28,9 @@ final class RotatingFile implements AutoCloseable {
 
     /**
      * @param file the log file's real path. The configured path may be a symbolic link to another location.
-     * @param identity the file's device and inode when it was opened
+     * @param fileKey the file's device and inode when it was opened
      */
-    private record Open(FileChannel channel, Path file, Object identity) {}
+    private record Open(FileChannel channel, Path file, Object fileKey) {}
 
     /**
      * @param maxBytes largest size of a file, unless a single batch is larger
@@ -69,14 +68,12 @@ final class RotatingFile implements AutoCloseable {
         }
     }
 
-    /** Closes the file if another process has moved or removed it. The next {@link #append} creates a new one. */
     void closeIfReplaced() throws IOException {
-        if (current.isPresent() && !current.get().identity().equals(identity())) {
+        if (current.isPresent() && !current.get().fileKey().equals(fileKey())) {
             close();
         }
     }
 
-    /** Creates or opens the file, unless it is open already. Throws if the file is not writable. */
     FileChannel open() throws IOException {
         if (current.isEmpty()) {
             // The file is not opened with O_APPEND, because some file systems then refuse to truncate it.
@@ -84,7 +81,7 @@ final class RotatingFile implements AutoCloseable {
             FileChannel channel = opened.channel();
             try {
                 endWithWholeLine(channel);
-                current = Optional.of(new Open(channel, opened.file(), identity()));
+                current = Optional.of(new Open(channel, opened.file(), fileKey()));
             } catch (IOException failed) {
                 channel.close();
                 throw failed;
@@ -93,7 +90,7 @@ final class RotatingFile implements AutoCloseable {
         return current.get().channel();
     }
 
-    /** Removes an incomplete last line, which a killed process may have left. */
+    /** A killed process may have left an incomplete last line. */
     private static void endWithWholeLine(FileChannel channel) throws IOException {
         long size = channel.size();
         ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, MAX_LINE_BYTES));
@@ -124,8 +121,7 @@ final class RotatingFile implements AutoCloseable {
         return file.resolveSibling(file.getFileName() + "." + age);
     }
 
-    /** The device and inode of the file that is now at the log's path, or the path itself if there is no file. */
-    private Object identity() throws IOException {
+    private Object fileKey() throws IOException {
         try {
             return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
         } catch (NoSuchFileException gone) {

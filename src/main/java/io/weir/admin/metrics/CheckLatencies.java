@@ -19,17 +19,16 @@ public final class CheckLatencies {
 
     private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
 
-    /** Adds a finished check. Only one thread may call this at a time. */
+    /** Only one thread may call this at a time. */
     public void add(ProxyTarget target, Duration latency) {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Discards the histograms of all other targets. Scrapes do that too, but a node may never be scraped. */
+    /** Frees the histograms of removed targets even if Prometheus never scrapes this node. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }
 
-    /** Visits the histogram of each target in {@code present}, in that map's order. Discards all other histograms. */
     <T> void forEach(Map<ProxyTarget, T> present, BiConsumer<T, Histogram> visitor) {
         int visited = 0;
         for (Map.Entry<ProxyTarget, T> target : present.entrySet()) {

@@ -15,14 +15,13 @@ final class ClusterMetrics {
 
     private ClusterMetrics() {}
 
-    /** Adds the cluster's metrics. Without a cluster, only {@code lb_cluster_up} is published, with the value 0. */
     static void addTo(Page page, ClusterStatus status) {
         page.gauge("lb_cluster_up", "Whether the node is a member of a cluster (1=yes).")
                 .add(status.state() == ClusterStatus.State.RUNNING);
         // This gauge is published as untyped, because its name ends in _total, which is reserved for counters.
         MetricFamily nodes = page.add(
                 "lb_cluster_nodes_total", Type.UNKNOWN, "Cluster nodes by state, including this node.", "state");
-        // lb_cluster_conntrack_sync and lb_unprotected_connections also count connections that are closing.
+        // The counts of replicated and of unprotected connections include connections that are closing.
         MetricFamily shadows = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");
         MetricFamily inSync =
                 page.gauge("lb_cluster_in_sync", "Whether this node is synchronized with all live peers (1=yes).");

@@ -70,7 +70,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** Each target has its own pool of source ports. The ports of {@code :per-datagram} traffic are not counted. */
+    /** The source ports of {@code :per-datagram} traffic are not counted. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
         MetricFamily used =
                 page.backendGauge("lb_source_ports_used", "Source ports used by established connections to a backend.");

@@ -10,7 +10,7 @@ final class Labels {
 
     private static final Pattern QUOTED = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"");
 
-    /** The UTF-8 text without the closing brace, after which a histogram adds a label. Empty if there are no labels. */
+    /** The labels in UTF-8. The closing brace is left out, so that a histogram can append its "le" label. */
     final byte[] text;
 
     Labels(List<String> names, String... values) {
@@ -34,7 +34,7 @@ final class Labels {
         return value;
     }
 
-    /** Decodes the values. Keeping them beside the text would double the memory. */
+    /** Parses the values from {@link #text}, because storing them separately would double the memory use. */
     List<String> values() {
         return QUOTED.matcher(new String(text, StandardCharsets.UTF_8))
                 .results()

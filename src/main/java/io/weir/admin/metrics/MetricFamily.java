@@ -7,18 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** A metric family: a name, a type, a help text, and samples that have the same label names. */
+/** The samples of one Prometheus metric. */
 record MetricFamily(String name, Type type, String help, List<String> labels, List<MetricFamily.Sample> samples) {
 
     sealed interface Sample {
 
         record Value(Labels labels, double value) implements Sample {}
 
-        /** A histogram sample. Buckets are fetched on demand, because holding them for all targets takes megabytes. */
+        /** A histogram's buckets are fetched on demand, because the buckets of all targets would take megabytes. */
         record Times(Labels labels, Supplier<Distribution> distribution) implements Sample {}
     }
 
-    /** Creates the metric families of one scrape, and keeps them in the order of creation. */
     static final class Page {
         final List<MetricFamily> families = new ArrayList<>();
 
@@ -35,7 +34,6 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
             return add(name, Type.HISTOGRAM, help, labels);
         }
 
-        /** A gauge with one sample for each target of each proxy. */
         MetricFamily backendGauge(String name, String help) {
             return gauge(name, help, MetricTargets.BACKEND);
         }
@@ -66,7 +64,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         return time.toNanos() / 1e9;
     }
 
-    /** Estimates how many bytes of heap the samples take. */
+    /** An estimate of the samples' heap usage. */
     long bytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
     }

@@ -30,7 +30,7 @@ record MetricTargets(
     /** A target of one proxy. {@code index} is the target's index in the data path, or 0 while it has none. */
     record Backend(ProxyStatus status, int index, Labels labels, Labels checkLabels) {}
 
-    /** A target regardless of its proxies, with its indices in the data path and its labels for each direction. */
+    /** A target, counted over all proxies that use it. {@code indices} are the target's slots in the data path. */
     record Server(Endpoint endpoint, List<Integer> indices, Labels labels, Labels forward, Labels reverse) {}
 
     static MetricTargets of(Snapshot snapshot) {
@@ -54,7 +54,6 @@ record MetricTargets(
         return new MetricTargets(snapshot.proxies(), snapshot.targets(), backendsOf(snapshot), servers);
     }
 
-    /** A target that several routes of one proxy use is listed once. */
     private static Map<ProxyTarget, Backend> backendsOf(Snapshot snapshot) {
         Map<ProxyTarget, Backend> sorted = new TreeMap<>();
         for (ProxyStatus status : snapshot.proxies()) {
@@ -69,7 +68,6 @@ record MetricTargets(
         return new LinkedHashMap<>(sorted);
     }
 
-    /** For a link-local target, {@code target_ip} includes the interface. */
     static Labels labelsOf(ProxyTarget target) {
         Endpoint endpoint = target.endpoint();
         return new Labels(List.of(BACKEND), target.proxy(), endpoint.scopedAddress(), endpoint.portText());

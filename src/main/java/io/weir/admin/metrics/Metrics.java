@@ -47,7 +47,7 @@ public final class Metrics {
     private final Supplier<ClusterStatus> cluster;
     private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
 
-    /** A soft reference, so that the targets of the last scrape never take heap that a reload needs. */
+    /** Caches the targets between scrapes. The reference is soft, so that a reload can reclaim the memory. */
     private SoftReference<@Nullable MetricTargets> lastTargets = new SoftReference<>(null);
 
     /**
@@ -79,20 +79,15 @@ public final class Metrics {
         bgp = status;
     }
 
-    /** All metrics as text. Concurrent callers are served one at a time. */
     public String text(Format format) {
         return MetricsText.of(families(), format);
     }
 
-    /** Returns a collector for the Prometheus client library. The collector reads the metrics on each scrape. */
     public Collector collector() {
         return new RegistryCollector();
     }
 
-    /**
-     * Reads all metric families, including those without samples. The method is synchronized, because {@link
-     * MonotonicCounts} would mistake readings that arrive out of order for a counter reset.
-     */
+    /** Synchronized, because {@link MonotonicCounts} would mistake out-of-order readings for a counter reset. */
     synchronized List<MetricFamily> families() {
         Snapshot snapshot = snapshots.get();
         MetricTargets targets = lastTargets.get();
@@ -111,7 +106,6 @@ public final class Metrics {
         return page.families;
     }
 
-    /** Exposes Weir's metrics to a Prometheus client registry, for programs that embed Weir. */
     private final class RegistryCollector extends Collector implements Collector.Describable {
 
         @Override
@@ -121,7 +115,9 @@ public final class Metrics {
                     .toList();
         }
 
-        /** Includes families without samples: a registry asks for the names only once, and filters scrapes by them. */
+        /**
+         * Includes metrics that have no samples yet, because the Prometheus registry asks for their names only once.
+         */
         @Override
         public List<MetricFamilySamples> describe() {
             return families().stream().map(RegistryCollector::convert).toList();

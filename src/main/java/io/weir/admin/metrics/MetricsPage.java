@@ -23,7 +23,7 @@ import org.eclipse.jetty.util.Callback;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the metrics at their path, and answers 404 elsewhere. */
+/** Handles the HTTP requests of the metrics server. */
 final class MetricsPage extends Handler.Abstract {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
@@ -35,7 +35,7 @@ final class MetricsPage extends Handler.Abstract {
     private final Metrics metrics;
     private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
 
-    /** The metrics of one scrape. {@code lease} reserves heap memory for them until they have been sent. */
+    /** @param lease reserves heap memory for the metrics until they have been sent */
     private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
 
     MetricsPage(String path, Metrics metrics) {

@@ -23,13 +23,12 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, plus Jetty's acceptor and selector threads. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection's timeout is extended as long as the server sends at least this many bytes per timeout period. */
+    /** A connection stays open as long as the server sends this many bytes in each timeout period. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;
     private final String url;
 
-    /** @param timeout the time after which a connection is closed */
     MetricsServer(ControlPlane.Metrics settings, Metrics metrics, Duration timeout) {
         HttpListener listener = new HttpListener("the metrics server", ":metrics", settings.bind(), settings.port());
         QueuedThreadPool threads = HttpListener.threadPool("weir-metrics", THREADS);
@@ -74,7 +73,6 @@ public final class MetricsServer implements AutoCloseable {
         }
     }
 
-    /** @throws IllegalStateException if the port cannot be opened on this address */
     public static MetricsServer start(ControlPlane.Metrics settings, Metrics metrics) {
         return new MetricsServer(settings, metrics, Duration.ofSeconds(10));
     }

@@ -35,7 +35,7 @@ final class MetricsText {
     private final Consumer<ByteBuffer> parts;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
-    /** The output buffer. An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
+    /** An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
     private byte[] text = new byte[2 * PART_BYTES];
 
     private int length;
@@ -52,10 +52,9 @@ final class MetricsText {
     }
 
     /**
-     * Writes the metric families that have samples. The output can be hundreds of megabytes, so it is produced in
-     * chunks of UTF-8.
+     * The output can be hundreds of megabytes, so it is produced in chunks.
      *
-     * @param parts receives all chunks except the last; each is valid only during the call
+     * @param parts receives all chunks except the last. A chunk is valid only during the call
      * @return the last chunk
      */
     static byte[] write(List<MetricFamily> families, Format format, Consumer<ByteBuffer> parts) {
@@ -65,7 +64,7 @@ final class MetricsText {
         return Arrays.copyOf(page.text, page.length);
     }
 
-    /** Writes one family. In OpenMetrics, a counter's family name lacks the {@code _total} suffix of its samples. */
+    /** OpenMetrics omits a counter's {@code _total} suffix in the HELP and TYPE lines. */
     private void add(MetricFamily family) {
         String name = family.name();
         String published = family.type() == Type.COUNTER && format == Format.OPEN_METRICS
@@ -144,7 +143,7 @@ final class MetricsText {
         text[length++] = (byte) ascii;
     }
 
-    /** Appends bytes, and leaves 8 bytes spare so that callers can then append characters without a size check. */
+    /** Leaves 8 spare bytes in the buffer, so that {@link #put(char)} needs no size check. */
     private void put(byte[] bytes) {
         if (length + bytes.length + Long.BYTES > text.length) {
             text = Arrays.copyOf(text, 2 * (text.length + bytes.length));

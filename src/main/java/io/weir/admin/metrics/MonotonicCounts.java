@@ -30,10 +30,9 @@ final class MonotonicCounts<K, S> {
     private final LinkedHashMap<K, long[]> removed = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> removedDiscovered = new LinkedHashMap<>();
 
-    /** The number of the current scrape, and how many keys it has updated. */
-    private int scrape = 1;
+    private int currentScrape = 1;
 
-    private int updated;
+    private int keysUpdatedInScrape;
 
     MonotonicCounts(int rowLength) {
         this.rowLength = rowLength;
@@ -49,8 +48,8 @@ final class MonotonicCounts<K, S> {
         private Map<S, long[]> last = Map.of();
 
         /**
-         * Whether the key was ever configured, rather than only discovered from a file or an SRV record. The flag is
-         * never cleared, because a removed target stays in the metrics until its connections end.
+         * False if the target was only ever discovered from a file or an SRV record. The flag stays true after the
+         * target leaves the configuration, because its metrics are published until its connections end.
          */
         private boolean wasConfigured;
 
@@ -99,7 +98,7 @@ final class MonotonicCounts<K, S> {
         return shown;
     }
 
-    /** Like {@link #settle}, but for one key. Call {@link #endScrape} after the last key. */
+    /** Call {@link #endScrape} after updating the last key. */
     long[] update(K key, Map<S, long[]> rows, boolean isConfigured) {
         Account<S> account = accounts.get(key);
         if (account == null) {
@@ -107,21 +106,21 @@ final class MonotonicCounts<K, S> {
             account = new Account<>(before == null ? new long[rowLength] : before);
             accounts.put(key, account);
         }
-        updated += account.lastScrape == scrape ? 0 : 1;
-        account.lastScrape = scrape;
+        keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
+        account.lastScrape = currentScrape;
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }
 
-    /** Treats the keys that were not updated since the last call as removed. */
+    /** Keys that this scrape has not updated count as removed. */
     void endScrape() {
-        if (accounts.size() > updated) {
+        if (accounts.size() > keysUpdatedInScrape) {
             accounts.forEach((key, account) -> {
-                if (account.lastScrape != scrape) {
+                if (account.lastScrape != currentScrape) {
                     (account.wasConfigured ? removed : removedDiscovered).put(key, account.sum());
                 }
             });
-            accounts.values().removeIf(account -> account.lastScrape != scrape);
+            accounts.values().removeIf(account -> account.lastScrape != currentScrape);
         }
         while (removed.size() > REMEMBERED) {
             removed.pollFirstEntry();
@@ -129,8 +128,8 @@ final class MonotonicCounts<K, S> {
         while (removedDiscovered.size() > REMEMBERED_DISCOVERED) {
             removedDiscovered.pollFirstEntry();
         }
-        scrape++;
-        updated = 0;
+        currentScrape++;
+        keysUpdatedInScrape = 0;
     }
 
     private static boolean isLess(long[] row, long[] before) {

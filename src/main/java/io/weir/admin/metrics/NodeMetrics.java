@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Metrics of the node itself: version, interfaces, algorithm, host names, reloads, VRRP roles, problems and heap. */
+/** Metrics of the node itself, as opposed to its traffic. */
 record NodeMetrics(
         String version,
         Function<String, Optional<Boolean>> resolved,
@@ -62,7 +62,7 @@ record NodeMetrics(
         page.gauge("lb_config_last_reload_successful", "1 if the last reload succeeded, or there was none.")
                 .add(reloads.failure().isEmpty());
         page.gauge("lb_config_last_reload_success_timestamp_seconds", "Time of the start or the last good reload.")
-                .add(reloads.lastGoodAt());
+                .add(reloads.lastGoodAtEpochSec());
         MetricFamily roles = page.gauge("lb_vip_role", "1 for the node's role in a VRRP instance.", "instance", "role");
         Map<String, VipRole> current = vips.get();
         current.forEach((instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));

@@ -6,20 +6,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** Counts the configuration reloads since the node was started. Each {@link Result} has its own counter. */
+/** Counts the configuration reloads since the node was started. */
 public final class ReloadCounts {
 
     public enum Result {
-        /** The new configuration is in force. */
         APPLIED,
-        /** The new configuration was the same as the old one. */
         UNCHANGED,
         /** The new configuration was not valid. The old one stays in force. */
         REFUSED,
         /** The data path or a listener could not be changed. The old configuration was restored. */
         FAILED;
 
-        /** The result's name, as used in metrics and in the file that records the last reload. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -31,21 +28,19 @@ public final class ReloadCounts {
 
     private final Map<Result, Long> counts = new EnumMap<>(Result.class);
     private Optional<String> failure = Optional.empty();
-    private double lastGoodAt;
+    private double lastGoodAtEpochSec;
 
-    /** The start time is in seconds of Unix time. */
-    public ReloadCounts(double startedAt) {
-        this.lastGoodAt = startedAt;
+    public ReloadCounts(double startedAtEpochSec) {
+        this.lastGoodAtEpochSec = startedAtEpochSec;
     }
 
-    /** Counts a successful reload. {@code at} is when it ended, in seconds of Unix time. */
-    public synchronized void succeeded(Result result, double at) {
+    public synchronized void succeeded(Result result, double atEpochSec) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.empty();
-        lastGoodAt = at;
+        lastGoodAtEpochSec = atEpochSec;
     }
 
-    /** Counts a failed reload. {@code reasons} has at least one error message; the status shows only the first. */
+    /** @param reasons at least one error message */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, so the previous configuration stays in force: "
@@ -54,12 +49,11 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /** Counts a failed reload from the admin API. The node's file is not at fault, so this raises no alert. */
+    /** For a failed configuration from the admin API. It raises no alert, because the node's file is not at fault. */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }
 
-    /** Why the last reload failed, in one line; empty if it did not. */
     public synchronized Optional<String> failure() {
         return failure;
     }
@@ -68,7 +62,7 @@ public final class ReloadCounts {
         return counts.getOrDefault(result, 0L);
     }
 
-    synchronized double lastGoodAt() {
-        return lastGoodAt;
+    synchronized double lastGoodAtEpochSec() {
+        return lastGoodAtEpochSec;
     }
 }

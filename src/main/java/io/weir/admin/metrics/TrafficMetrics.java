@@ -40,18 +40,13 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    /**
-     * The context of one scrape.
-     *
-     * @param targets the targets by index, except those whose index was reassigned while the counters were read
-     */
+    /** @param targets the targets by index, except those whose index was reassigned while the counters were read */
     private record Scrape(Snapshot snapshot, Map<Integer, Endpoint> targets, Predicate<Endpoint> configured) {
 
         boolean isConfigured(ProxyTarget target) {
             return configured.test(target.endpoint());
         }
 
-        /** Returns empty if the proxy or the target no longer exists. */
         Optional<ProxyTarget> target(Place place) {
             String proxy = snapshot.proxyNames().get(place.proxy());
             Endpoint endpoint = targets.get(place.target());
@@ -78,10 +73,7 @@ final class TrafficMetrics {
                         () -> times, new Labels(handshakes.labels(), target.scopedAddress(), target.portText())));
     }
 
-    /**
-     * Returns a predicate that is true for configured targets, and false for targets discovered from a file or SRV
-     * records. If no proxy uses discovery, the predicate accepts every target, even a removed one.
-     */
+    /** A target counts as configured unless it was discovered from a file or from SRV records. */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {
             return _ -> true;
@@ -154,7 +146,8 @@ final class TrafficMetrics {
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // The remaining rows belong to removed targets. This call also ends the scrape for the targets above.
+        // The loop has taken the current targets out of rows, so only removed targets are left. There is no need to
+        // call endScrape(), because settle() does that.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }
@@ -172,7 +165,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** The result stays in memory. With one entry, as is usual, {@code Map.copyOf} needs 1/5 of a HashMap's space. */
+    /** The result is kept between scrapes. For a single entry, an immutable map takes a fifth of a HashMap's memory. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

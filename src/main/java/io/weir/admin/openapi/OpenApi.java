@@ -94,7 +94,7 @@ public final class OpenApi {
         return response;
     }
 
-    /** Builds a route's operation id: {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
+    /** {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
     private static String operationId(Route route) {
         String path = route.path().startsWith(Route.API)
                 ? route.path().substring(Route.API.length())

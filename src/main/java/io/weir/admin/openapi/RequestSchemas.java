@@ -54,13 +54,13 @@ final class RequestSchemas {
                 "proxy-protocol",
                 type("boolean", "description", "Whether to send a PROXY header. Default: the proxy's setting"));
         long timeoutMs = defaults.timeout().toMillis();
-        keys.put("timeout-ms", checkKey("timeout-ms").put("default", timeoutMs));
-        JsonNode singleCode = checkKey("expected-codes").requiredAt("/items/oneOf/0");
+        keys.put("timeout-ms", healthCheckSchema("timeout-ms").put("default", timeoutMs));
+        JsonNode singleCode = healthCheckSchema("expected-codes").requiredAt("/items/oneOf/0");
         keys.put(
                 "expected-codes",
                 type("array", "items", singleCode, "minItems", 1, "default", defaults.expectedCodes()));
         for (String name : List.of("interval-ms", "healthy-threshold", "unhealthy-threshold")) {
-            keys.put(name, checkKey(name).put("description", "Not needed for one check"));
+            keys.put(name, healthCheckSchema(name).put("description", "Not needed for one check"));
         }
         return object(keys, List.of("target"));
     }
@@ -85,8 +85,7 @@ final class RequestSchemas {
         return object(keys, List.of("proxy", "target", "fact"));
     }
 
-    /** Returns a copy of the configuration schema of one health check key, including its limits. */
-    private static ObjectNode checkKey(String name) {
+    private static ObjectNode healthCheckSchema(String name) {
         return (ObjectNode) ApiJson.node(HealthCheckKeys.STRUCTURE.definition()).requiredAt("/properties/" + name);
     }
 

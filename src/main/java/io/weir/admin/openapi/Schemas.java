@@ -33,8 +33,7 @@ import java.util.TreeMap;
 /** Generates the JSON schemas (draft 2020-12, as in OpenAPI 3.1) of request and response types. */
 final class Schemas {
 
-    /** The parts of the configuration that have a named schema. */
-    private static final List<Structure<?>> PARTS = List.of(
+    private static final List<Structure<?>> CONFIG_PARTS = List.of(
             ProxyKeys.STRUCTURE,
             ListenKeys.STRUCTURE,
             TargetKeys.STRUCTURE,
@@ -46,7 +45,7 @@ final class Schemas {
             ControlKeys.RATE,
             SettingsKeys.STRUCTURE);
 
-    /** The predefined schemas, which are not derived from a Java record: the configuration and some request bodies. */
+    /** The schemas that are not derived from a Java record. */
     private final Map<String, Object> predefined = new HashMap<>(RequestSchemas.byName());
 
     private final Map<String, Object> components = new TreeMap<>();
@@ -56,13 +55,12 @@ final class Schemas {
         Map<String, Object> proxies = array(ProxyKeys.STRUCTURE.schema());
         Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
         predefined.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
-        PARTS.forEach(part -> predefined.put(part.name(), part.definition()));
+        CONFIG_PARTS.forEach(part -> predefined.put(part.name(), part.definition()));
         predefined.put("Targets", GroupKind.definition());
         List<Object> forms = List.of(named(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
         predefined.put("CompactConnections", array(Map.of("anyOf", forms)));
     }
 
-    /** The named schemas that were used so far. */
     JsonNode components() {
         return ApiJson.node(components);
     }
@@ -122,7 +120,6 @@ final class Schemas {
     }
 
     private Map<String, Object> named(Class<?> view) {
-        // The schema of FooView is named Foo, unless a predefined schema has that name.
         String shortName = view.getSimpleName().replaceFirst("View$", "");
         String name = predefined.containsKey(shortName) ? view.getSimpleName() : shortName;
         Class<?> known = views.putIfAbsent(name, view);

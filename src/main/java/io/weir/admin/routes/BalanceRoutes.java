@@ -15,10 +15,8 @@ record BalanceRoutes(ManagedNode node) {
     /** @param weighted whether the least-connections algorithm takes the targets' configured weights into account */
     record LoadBalancingView(Algorithm algorithm, boolean weighted, long updateIntervalMs) {}
 
-    /** @param enabled whether flow events and per-connection totals are recorded */
     record StatisticsView(boolean enabled) {}
 
-    /** A limit on new connections; see {@link Rate}. */
     record RateView(int requestsPerSec, int burst, Rate.Count count) {
 
         static RateView of(Rate rate) {
@@ -26,7 +24,6 @@ record BalanceRoutes(ManagedNode node) {
         }
     }
 
-    /** Each limit is empty if there is none. All IPv6 clients of a /64 count as one source. */
     record RateLimitsView(Optional<RateView> perSource, Optional<RateView> perBackend) {}
 
     List<Route> routes() {

@@ -29,7 +29,6 @@ public record ClusterRoutes(ManagedNode node) {
     public static final List<String> FACTS =
             List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
 
-    /** @param standby whether the node is out of service, which means that it holds no VIP */
     record StandbyView(boolean standby) {}
 
     List<Route> routes() {
@@ -151,9 +150,8 @@ public record ClusterRoutes(ManagedNode node) {
     }
 
     /**
-     * Returns a warning if full NAT connections would not survive the loss of this node. With BGP, all nodes announce
-     * the prefixes in {@code :source-networks}, so any node can receive replies to those addresses. If a source NAT
-     * address is outside those prefixes, its replies can reach only this node.
+     * With BGP, all nodes announce the prefixes in {@code :source-networks}, so any node can receive replies to those
+     * addresses. Replies to any other source NAT address reach only this node.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

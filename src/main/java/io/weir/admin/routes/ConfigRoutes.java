@@ -17,13 +17,11 @@ import java.util.stream.Stream;
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
 
-    /** The result of a reload. In a dry run, {@code changes} lists the changes that would be made. */
     public record ReloadView(boolean success, String message, List<Change> changes) {}
 
     /** The access lists in the response to {@code GET config}. The components are named after configuration keys. */
     public record AccessListsView(List<ProxyListsView> proxies) {
 
-        /** Returns the paths of the files whose prefixes the node has loaded. */
         public List<String> files() {
             return proxies.stream()
                     .flatMap(proxy -> Stream.of(proxy.allow(), proxy.deny()))

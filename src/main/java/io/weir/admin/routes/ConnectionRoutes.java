@@ -40,8 +40,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int PAGE = 100;
 
     /**
-     * A cursor before all connections. The node caches its scan of the flow table only for a page that starts after a
-     * cursor. A compact listing usually has many pages, so starting it here saves one scan.
+     * Sorts before all connections. The node caches its scan of the flow table only if a page starts after a cursor.
+     * Starting the first page at this cursor therefore saves the second page a scan.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
@@ -94,7 +94,10 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /** @param next the next page's {@code ?after}, or null. It comes first, so that a caller can prefetch that page */
+    /**
+     * @param next the {@code ?after} parameter for the next page, or null. This field comes first in the JSON, so that
+     *     a caller can request the next page early
+     */
     @JsonPropertyOrder("next")
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
 
@@ -138,7 +141,7 @@ public record ConnectionRoutes(ManagedNode node) {
         }
     }
 
-    /** @param omitted the failures since the start that were not recorded, because of the data path's rate limit */
+    /** @param omitted the number of failures that the data path did not record, because they came too fast */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 
     public record CountView(long count) {}

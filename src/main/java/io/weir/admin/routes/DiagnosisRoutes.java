@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** The number of polls between heartbeats. Heartbeats are needed because only a write detects a closed socket. */
+    /** Heartbeats are needed because only a write detects a closed socket. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
@@ -141,7 +141,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** Ends when the traced proxy is removed, because a new proxy with the same name would have another ID. */
+    /** The trace ends when its proxy is removed, because a re-created proxy would have another ID. */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

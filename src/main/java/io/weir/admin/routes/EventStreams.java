@@ -89,7 +89,7 @@ public final class EventStreams implements AutoCloseable {
 
     private RouteResponse.Stream stream(Request request) {
         List<String> kinds =
-                request.query("kinds").map(text -> List.of(text.split(","))).orElse(EventView.COMMON);
+                request.query("kinds").map(text -> List.of(text.split(","))).orElse(EventView.DEFAULT_KINDS);
         if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
             throw HttpError.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
@@ -118,7 +118,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** The subscriptions of one client. DNS and connection events are frequent, so they are sent only on request. */
+    /** The subscriptions of one client. */
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
@@ -127,7 +127,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that wait until all pending route changes are sent, so that a cause comes before its result. */
+        /** These notices wait until all pending route changes are sent, because a route change may have caused them. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {
@@ -143,7 +143,6 @@ public final class EventStreams implements AutoCloseable {
             return kinds.contains(kind) ? subscribe.apply(QUEUE_SIZE) : new Feed<T>().subscribe(1);
         }
 
-        /** Returns the next batch of events. If there are none, waits for up to one polling interval. */
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
             if (held.isEmpty() && routes.isEmpty()) {
@@ -223,7 +222,6 @@ public final class EventStreams implements AutoCloseable {
         disconnections.incrementAndGet();
     }
 
-    /** Ends all event streams, including any that are opened later. */
     @Override
     public void close() {
         closed = true;
@@ -234,7 +232,7 @@ public final class EventStreams implements AutoCloseable {
 
         private static final int KEPT = 100;
 
-        /** Route changes have their own limit, because one reload can cause thousands, which would evict the rest. */
+        /** One reload can change thousands of routes. A separate limit keeps these events from evicting all others. */
         private static final int KEPT_ROUTES = 20;
 
         private final Deque<EventView> latest = new ArrayDeque<>();
@@ -251,7 +249,6 @@ public final class EventStreams implements AutoCloseable {
             }
         }
 
-        /** Returns the recent events, newest first. */
         synchronized List<EventView> latest() {
             return List.copyOf(latest);
         }
@@ -263,10 +260,7 @@ public final class EventStreams implements AutoCloseable {
      */
     static final class RouteBacklog implements AutoCloseable {
 
-        /**
-         * The maximum number of unsent changes, which keep old configurations in memory. A longer backlog is discarded
-         * when the next change arrives.
-         */
+        /** Limits the number of unsent route changes, because they keep old configurations in memory. */
         static final int MAX_BEHIND = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;
@@ -279,10 +273,7 @@ public final class EventStreams implements AutoCloseable {
             this.subscription = subscription;
         }
 
-        /**
-         * Moves new route changes to the backlog, and discards the backlog if it is too long. A background thread also
-         * calls this method, because the client's own thread blocks when the client stops reading.
-         */
+        /** A background thread also calls this, because the client's thread blocks when the client stops reading. */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
                 if (waiting > MAX_BEHIND) {
@@ -295,7 +286,6 @@ public final class EventStreams implements AutoCloseable {
             }
         }
 
-        /** Removes and returns up to {@code limit} changes, oldest first. Does not wait. */
         synchronized List<RouteChange> take(int limit) {
             collect();
             List<RouteChange> taken = new ArrayList<>();

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Reads the fields of a small request body one by one. {@link #close} reports all errors and unknown fields. */
+/**
+ * Reads the fields of a small request body. For an invalid field, a method records an error and returns a placeholder.
+ * Call {@link #close} before using the values: it throws if any field was invalid or unknown.
+ */
 final class Fields {
 
     private final Map<String, Object> unread = new HashMap<>();
@@ -30,12 +33,10 @@ final class Fields {
         return Optional.ofNullable(unread.remove(name)).filter(value -> !(value instanceof Optional<?>));
     }
 
-    /** Whether the body has this field and it has not been read yet. */
     boolean has(String name) {
         return unread.containsKey(name);
     }
 
-    /** Reads a required boolean. If it is missing or invalid, records an error and returns false. */
     boolean flag(String name) {
         if (take(name).orElse("") instanceof Boolean flag) {
             return flag;
@@ -44,7 +45,6 @@ final class Fields {
         return false;
     }
 
-    /** Reads an optional string. Returns empty if it is missing or invalid. */
     Optional<String> text(String name, String allowed) {
         Optional<Object> value = take(name);
         if (value.isPresent() && value.get() instanceof String text && !text.isBlank()) {
@@ -54,7 +54,6 @@ final class Fields {
         return Optional.empty();
     }
 
-    /** Reads a required string. If it is missing or invalid, records an error and returns "". */
     String requiredText(String name, String allowed) {
         if (!has(name)) {
             errors.add(new Detail(name, "is missing; " + allowed));
@@ -62,7 +61,6 @@ final class Fields {
         return text(name, allowed).orElse("");
     }
 
-    /** Reads one of the given words. For any other value, records an error and returns the first word. */
     String oneOf(String name, List<String> words) {
         String allowed = "write one of " + String.join(", ", words);
         String word = requiredText(name, allowed);
@@ -99,7 +97,6 @@ final class Fields {
         return number;
     }
 
-    /** Reads a required integer. If it is missing or invalid, records an error and returns {@code min}. */
     int requiredWhole(String name, int min, int max) {
         if (!has(name) || unread.get(name) instanceof Optional<?>) { // a JSON null counts as missing
             errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
@@ -107,7 +104,6 @@ final class Fields {
         return whole(name, min, max).map(Long::intValue).orElse(min);
     }
 
-    /** @throws HttpError listing all errors, if there were any */
     void close() {
         for (String name : new TreeSet<>(unread.keySet())) {
             errors.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known)));

@@ -110,7 +110,10 @@ record OneTargetRoutes(ManagedNode node) {
                                         + ": write it as 'weir history current' does")));
     }
 
-    /** The API cannot change a discovered target. A 404 would be wrong: {@code --if-needed} treats it as success. */
+    /**
+     * The API cannot change a target that comes from a file or from SRV records. The error must not be a 404, because
+     * the CLI's {@code --if-needed} treats a 404 as success.
+     */
     private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
         return node.operations().proxies().find(proxy.name()).stream()
                 .flatMap(status -> status.targets().stream())
@@ -132,7 +135,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .getFirst();
     }
 
-    /** Normalizes a target's address: "10.0.0.1:any" and "10.0.0.1" name the same target. */
+    /** "10.0.0.1:any" and "10.0.0.1" name the same target. */
     private String canonical(String text, Proxy proxy) {
         try {
             return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();

@@ -259,14 +259,12 @@ record ProxyRoutes(ManagedNode node) {
         }
     }
 
-    /**
-     * Refuses to add {@code more} bytes, as estimated by {@link HeapNeed}, that would not fit into the heap. A
-     * configuration file has a size limit, but repeated requests could grow the configuration without bound.
-     */
-    private void requireHeap(long more) {
+    /** Keeps repeated requests from growing the configuration until the heap overflows. */
+    private void requireHeap(long additionalBytes) {
         Optional<Desired> running = node.operations().status().desired();
-        running.flatMap(desired -> HeapNeed.shortage(desired, more, Heap.LIMIT)).ifPresent(message -> {
-            throw new HttpError(409, "no-room", message);
-        });
+        running.flatMap(desired -> HeapNeed.shortage(desired, additionalBytes, Heap.LIMIT))
+                .ifPresent(message -> {
+                    throw new HttpError(409, "no-room", message);
+                });
     }
 }

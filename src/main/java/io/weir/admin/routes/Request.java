@@ -23,7 +23,7 @@ import java.util.function.Function;
 /** An HTTP request as handlers see it, with the caller's rights and the heap memory that is reserved for it. */
 public record Request(Context context, Access rights, RequestMemoryLimits.Reservation reserve) {
 
-    /** The body size limit, which is enough for ten thousand proxies with one route each. */
+    /** Enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
 
     /**
@@ -47,7 +47,6 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return Optional.ofNullable(context.attribute(SUBJECT));
     }
 
-    /** Sets the Location header and the log subject for a new resource, and returns the resource's view. */
     <T> T created(T view, String path) {
         context.header("Location", Route.API + path);
         setLogSubject("created " + Route.API + path);
@@ -58,7 +57,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return rights.compareTo(access) >= 0;
     }
 
-    /** The author to record in a configuration revision: the caller's unverified user name and IP address. */
+    /** The author of a configuration revision. The user name is not verified. */
     public String author() {
         String user = requireNonNullElse(context.header("X-Weir-User"), "");
         return (user.matches("[!-~]{1,64}") ? user : "the admin API") + " from " + context.ip();
@@ -68,7 +67,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return context.pathParam(name);
     }
 
-    /** Decodes the query parameters. Javalin's decoder would silently drop what it cannot decode. */
+    /** Does not use Javalin's decoder, which silently drops malformed parameters. */
     public Map<String, List<String>> query() {
         Map<String, List<String>> query = new LinkedHashMap<>();
         for (String field : requireNonNullElse(context.queryString(), "").split("&")) {
@@ -93,7 +92,6 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return Optional.ofNullable(context.queryParam(name));
     }
 
-    /** Parses a query parameter. An {@link IllegalArgumentException} of the parser becomes a 422 response. */
     <T> Optional<T> query(String name, Function<String, T> parser) {
         try {
             return query(name).map(parser);
@@ -124,7 +122,6 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return new Fields(body());
     }
 
-    /** Parses the body into maps and lists. Throws {@link HttpError} if it is not JSON, or is too large. */
     Object body() {
         return body(MAX_BODY);
     }
@@ -137,7 +134,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return ApiJson.plain(read(maxBytes));
     }
 
-    /** Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one. */
+    /** An empty JSON object is allowed, because some clients always send one. */
     public void refuseBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
             return;
@@ -156,7 +153,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         }
     }
 
-    /** Reads the body within a total timeout, because a caller that sends one byte at a time is never idle. */
+    /** Limits the total time, because a caller that trickles bytes would never hit the idle timeout. */
     private byte[] readAll(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();

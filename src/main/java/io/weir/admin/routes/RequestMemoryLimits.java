@@ -18,11 +18,9 @@ public final class RequestMemoryLimits {
     /** How long a request waits for free heap memory. Even the largest configuration reloads in less time. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The maximum heap bytes that parsing needs per byte of a JSON request body. */
-    private static final int BYTES_PER_BODY_BYTE = 40;
+    private static final int HEAP_BYTES_PER_BODY_BYTE = 40;
 
-    /** The heap bytes that one target or connection needs in a response that lists them. */
-    private static final int BYTES_PER_ROW = 500;
+    private static final int HEAP_BYTES_PER_ROW = 500;
 
     private final Supplier<Snapshot> snapshots;
     private final HeapShare bodies = new HeapShare(Heap.LIMIT / 16);
@@ -39,7 +37,7 @@ public final class RequestMemoryLimits {
         private final List<HeapShare.Lease> leases = new ArrayList<>();
 
         void forBody(long length) {
-            take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
+            take(bodies, length * HEAP_BYTES_PER_BODY_BYTE, "large bodies");
         }
 
         /** Reserves the whole budget for reloads, because the size of the new configuration is not known yet. */
@@ -56,11 +54,11 @@ public final class RequestMemoryLimits {
         }
 
         void forConnections(long count) {
-            take(listings, count * BYTES_PER_ROW, "lists");
+            take(listings, count * HEAP_BYTES_PER_ROW, "lists");
         }
 
         private void takeForTargets(HeapShare share) {
-            take(share, StatusRoutes.countTargets(snapshots.get()) * BYTES_PER_ROW, "lists of targets");
+            take(share, StatusRoutes.countTargets(snapshots.get()) * HEAP_BYTES_PER_ROW, "lists of targets");
         }
 
         private void take(HeapShare share, long bytes, String others) {

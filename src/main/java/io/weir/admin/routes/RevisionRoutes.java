@@ -108,7 +108,6 @@ public record RevisionRoutes(ManagedNode node) {
                 of(node).secondsLeft());
     }
 
-    /** The revision that the node runs; empty if revisions are off. */
     static Optional<RevisionView> running(ManagedNode node) {
         return node.configurations()
                 .revisions()

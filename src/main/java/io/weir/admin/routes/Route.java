@@ -14,9 +14,7 @@ import java.util.function.Function;
  *
  * @param path the path in OpenAPI syntax: {@code /api/v1/proxies/{name}}
  * @param summary one line without a full stop
- * @param request the shape of the request body, if there is one
  * @param status the HTTP status on success
- * @param response the shape of the response body on success
  * @param handler returns an object to send as JSON, or a {@link RouteResponse.Stream}
  */
 public record Route(
@@ -51,7 +49,6 @@ public record Route(
     public static final String API = "/api/v1/";
     private static final Shape DONE = Shape.of(RouteResponse.Done.class);
 
-    /** The path parameters that many routes share. A route adds others with {@link #pathParameter}. */
     private static final List<Map.Entry<String, String>> COMMON_PARAMETERS = List.of(
             Map.entry("proxies/{name}", "the proxy's name"),
             Map.entry("health/{proxy}", "the proxy's name"),
@@ -134,7 +131,6 @@ public record Route(
         return returns(Shape.listOf(type), views);
     }
 
-    /** Sets a handler that makes a change and returns only a message. */
     Route performs(Function<Request, String> change) {
         return returns(DONE, call -> new RouteResponse.Done(true, change.apply(call)));
     }
@@ -143,7 +139,7 @@ public record Route(
         return returns(new Shape.Events(Shape.of(event)), stream);
     }
 
-    /** Wraps the handler, which must be set already, to reserve heap for a response that lists all targets. */
+    /** Reserves heap for a response that lists all targets. Call this after the route's handler is set. */
     Route withRowMemory() {
         return returns(response, call -> {
             call.reserve().forAllTargets();

@@ -49,7 +49,6 @@ public record RouteTable(List<Route> routes) {
         return at(path).filter(route -> route.method().name().equals(wanted)).findFirst();
     }
 
-    /** The HTTP methods that a path supports; empty if there is no such path. */
     public Set<String> methods(String path) {
         Set<String> methods =
                 at(path).map(route -> route.method().name()).collect(Collectors.toCollection(TreeSet::new));

@@ -13,10 +13,8 @@ public sealed interface Shape {
 
     record ListOf(Shape item) implements Shape {}
 
-    /** A JSON object with arbitrary keys, whose values all have the given type. */
     record MapOf(Shape value) implements Shape {}
 
-    /** Server-sent events whose data has the given shape. */
     record Events(Shape data) implements Shape {}
 
     static Shape of(Type type) {

@@ -55,7 +55,6 @@ public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource>
         }
     }
 
-    /** Returns a short form for each connection that can have one, and a full view for the others. */
     static List<Record> compact(Page page) {
         Map<SharedFields, Integer> first = new HashMap<>();
         List<Record> rows = new ArrayList<>(page.connections().size());

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 
 public final class StatusRoutes {
 
-    /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
+    /** Packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration MAX_COUNTERS_AGE = Duration.ofMillis(100);
 
-    /** How long to cache the host's problems, such as a blocking firewall rule. Reading all rules is slow. */
+    /** Host problems, such as a blocking firewall rule, are cached, because reading all rules is slow. */
     private static final Duration MAX_OBSTACLES_AGE = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -53,10 +53,8 @@ public final class StatusRoutes {
         this.sources = new SharedRead<>(node.sources(), MAX_COUNTERS_AGE, System::nanoTime);
     }
 
-    /** @param change true if the caller may make changes; false if the caller has read-only access */
     record AccessView(boolean change) {}
 
-    /** @param status always {@code ok} */
     record AliveView(String status) {}
 
     /** @param why the reason why the node is not ready; empty if it is ready */
@@ -242,7 +240,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /** Lists the host settings that block traffic. For IP forwarding, {@code outages} is more recent than the cache. */
+    /** Takes disabled IP forwarding from {@code outages}, because the cached host problems can be 30 s old. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

@@ -35,7 +35,7 @@ record TargetRoutes(ManagedNode node) {
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
     private static final String PROXY = "limit to this proxy; default: every proxy that has the target";
 
-    /** @param status {@code healthy}, {@code unhealthy}, or {@code auto} to follow the checks again */
+    /** @param status {@code auto} ends the override, so that the health checks decide again */
     record ForceView(Forced status) {}
 
     enum Forced {
@@ -180,7 +180,6 @@ record TargetRoutes(ManagedNode node) {
         return targets.size() == 1 ? targets.getFirst().toString() : text;
     }
 
-    /** Finds the targets that the text names: one for ADDRESS:PORT, or all that match a host or a target name. */
     private List<Endpoint> targets(String text, Optional<String> proxy) {
         Optional<TargetName> name = TargetName.of(text);
         if (name.isEmpty()) {

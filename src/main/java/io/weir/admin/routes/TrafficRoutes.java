@@ -104,10 +104,8 @@ public final class TrafficRoutes {
 
     record BucketView(double upToMs, long count) {}
 
-    /** The JSON form of a {@link Distribution}. */
     record DistributionView(long count, double sumMs, List<BucketView> buckets) {}
 
-    /** The JSON form of {@link TargetLatencies}. */
     record LatenciesView(String targetId, DistributionView handshake, DistributionView duration) {}
 
     List<Route> routes() {
@@ -120,7 +118,7 @@ public final class TrafficRoutes {
                         .withRowMemory());
     }
 
-    /** Reads all traffic counters. This is expensive, so only one request is handled at a time. */
+    /** Synchronized, because reading all counters is too expensive to do for several requests at once. */
     private synchronized TrafficView traffic() {
         long uptimeMs = (System.nanoTime() - started) / 1_000_000;
         Stats stats = node.stats();

@@ -30,19 +30,17 @@ final class AdminListener {
 
     private static final int CONNECTIONS = 256;
 
-    /** The socket's send buffer size. A small buffer fills quickly, which reveals a client that has stopped reading. */
+    /** A small socket buffer fills quickly, which reveals a client that has stopped reading. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
 
-    /** The shorter idle timeout that applies while the server is at its connection limit. */
-    private static final Duration IDLE_AT_LIMIT = Duration.ofSeconds(1);
+    private static final Duration IDLE_AT_CONNECTION_LIMIT = Duration.ofSeconds(1);
 
     private final HttpListener listener;
     private final Optional<SslContextFactory.Server> tls;
     private volatile int port;
 
-    /** @throws IllegalStateException if a TLS file is invalid */
     AdminListener(AdminApi settings) {
         this.listener = new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
         this.tls = settings.tls().map(files -> {
@@ -70,7 +68,7 @@ final class AdminListener {
         config.jetty.modifyServletContextHandler(
                 context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
         config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminListener::error)
-                .setEndPointIdleTimeout(IDLE_AT_LIMIT.toMillis()));
+                .setEndPointIdleTimeout(IDLE_AT_CONNECTION_LIMIT.toMillis()));
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
@@ -95,7 +93,7 @@ final class AdminListener {
         return connector;
     }
 
-    /** Sends Jetty's own errors, such as for a malformed request, in the JSON error format of the API. */
+    /** Handles the errors that Jetty detects before a request reaches the API. */
     private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
         HttpError refusal = new HttpError(
@@ -104,7 +102,6 @@ final class AdminListener {
         return true;
     }
 
-    /** @throws IllegalStateException if the address cannot be bound */
     void start(Javalin server) {
         try {
             server.start();
@@ -119,7 +116,7 @@ final class AdminListener {
         return (tls.isPresent() ? "https://" : "http://") + listener.bind().beforePort() + ":" + port;
     }
 
-    /** Replaces the TLS certificate. Existing connections are not affected. */
+    /** Existing connections keep the old certificate. */
     void use(SSLContext context) {
         tls.ifPresent(factory -> {
             try {

@@ -74,13 +74,12 @@ public final class AdminServer implements AutoCloseable {
         ApiJson.bytes(Map.of());
     }
 
-    /** Checks the key and TLS files. Throws IllegalStateException with the path and the error of an invalid file. */
+    /** @throws IllegalStateException if a key or TLS file is invalid */
     public static void requireFiles(AdminApi settings) {
         requireKeys(settings);
         requireCertificate(settings);
     }
 
-    /** Like {@link #requireFiles}, but returns the errors of all files instead of throwing the first. */
     public static List<String> refusedFiles(AdminApi settings) {
         List<String> found = new ArrayList<>();
         for (Runnable requirement : List.<Runnable>of(
@@ -105,7 +104,6 @@ public final class AdminServer implements AutoCloseable {
         settings.tls().ifPresent(TlsFiles::context);
     }
 
-    /** Returns all routes, including the route that serves the OpenAPI document. */
     public static RouteTable tableOf(ManagedNode node, EventStreams events) {
         List<Route> all = new ArrayList<>(RouteTable.of(node, events).routes());
         all.add(Route.get("openapi.json", "This document").returns(Object.class, _ -> OpenApi.of(all, node.version())));
@@ -152,7 +150,6 @@ public final class AdminServer implements AutoCloseable {
         }
     }
 
-    /** Makes and logs a change. The caller becomes the author of any new revision. */
     private static Object change(Route route, Request request) {
         Supplier<Object> handler = () -> route.handler().apply(request);
         Object body = Author.as(request.author(), () -> ConfigCodec.checked(handler));

@@ -30,7 +30,6 @@ final class ApiKeys {
         this.readOnly = readOnly.map(Hashes::sha256).orElse(new byte[0]);
     }
 
-    /** @throws IllegalStateException if a key file is invalid; the message has its path and the reason */
     static ApiKeys of(AdminApi settings) {
         Optional<String> full = settings.apiKey().or(() -> settings.apiKeyFile().map(ApiKeys::read));
         Optional<String> readOnly = settings.readOnlyKeyFile().map(ApiKeys::read);
@@ -71,7 +70,7 @@ final class ApiKeys {
         return Arrays.equals(full, other.full) && Arrays.equals(readOnly, other.readOnly);
     }
 
-    /** Returns the rights of a key. A wrong key has only the rights of {@code ANYONE}. */
+    /** A wrong key gets {@code ANYONE}. */
     Access grant(String key) {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);

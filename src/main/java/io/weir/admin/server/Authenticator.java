@@ -1,6 +1,5 @@
 package io.weir.admin.server;
 
-import io.weir.admin.HttpError;
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.RefusedCalls.Reason;
 import io.weir.admin.routes.Route.Access;
@@ -29,27 +28,24 @@ final class Authenticator {
 
     record Terms(AdminApi settings, ApiKeys keys) {
 
-        /** @throws IllegalStateException if a key file is invalid */
         static Terms of(AdminApi settings) {
             return new Terms(settings, ApiKeys.of(settings));
         }
     }
 
-    /** @param isOwn tests whether an address belongs to this host */
     Authenticator(Terms terms, Predicate<IpAddress> isOwn, RefusedCalls refused) {
         this.terms = terms;
         this.isOwn = isOwn;
         this.refused = refused;
     }
 
-    /** Replaces the access settings, starting with the next request. Returns whether the API keys have changed. */
+    /** Returns whether the API keys have changed. */
     boolean use(Terms other) {
         boolean keysChanged = !other.keys().isSameAs(terms.keys());
         terms = other;
         return keysChanged;
     }
 
-    /** Returns the caller's access level. Throws {@link HttpError} if it is below the required {@code access}. */
     Access admit(Access access, Caller caller) {
         ApiKeys keys = terms.keys();
         if (keys.isEmpty()) {
@@ -146,7 +142,6 @@ final class Authenticator {
         return caller.header("Host").stream().anyMatch(host -> origin.equalsIgnoreCase(scheme + "://" + host));
     }
 
-    /** Extracts the host from an HTTP Host header, without the port and without the brackets of an IPv6 address. */
     private static String hostOf(String header) {
         try {
             String host = URI.create("http://" + header).getHost();

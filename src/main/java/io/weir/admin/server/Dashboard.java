@@ -54,7 +54,7 @@ final class Dashboard {
             "css", "text/css; charset=utf-8",
             "js", "text/javascript; charset=utf-8");
 
-    /** Security headers. The page may load only its own files, connect only to this node, and never inject HTML. */
+    /** The page may load only its own files, connect only to this node, and never inject HTML. */
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"

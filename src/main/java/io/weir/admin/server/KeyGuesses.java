@@ -21,16 +21,12 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class KeyGuesses {
 
-    /** The number of wrong keys allowed in a burst. */
     static final int BURST = 10;
 
     private static final int PER_SECOND = 1;
 
-    /**
-     * The number of caller addresses that are tracked. When the table is full, the address that was seen least recently
-     * is evicted. An attacker with more addresses can evade the limit, but that is true for any table size.
-     */
-    private static final int ADDRESSES = 4096;
+    /** An attacker with more addresses than this can evade the limit, but that is true for any table size. */
+    private static final int MAX_TRACKED_ADDRESSES = 4096;
 
     private static final Duration THROTTLE_DELAY = Duration.ofMillis(10);
 
@@ -42,22 +38,21 @@ final class KeyGuesses {
         this(() -> Interrupts.await(() -> Thread.sleep(THROTTLE_DELAY)));
     }
 
-    /** @param pause sleeps before each rate-limited key check; tests replace it */
     KeyGuesses(Runnable pause) {
         this.pause = pause;
     }
 
     private record Guesser(RequestRate rate, Deque<ByteBuffer> wrongKeys) {
-        Guesser(long now) {
-            this(new RequestRate(PER_SECOND, BURST, now), new ArrayDeque<>());
+        Guesser(long nowNanos) {
+            this(new RequestRate(PER_SECOND, BURST, nowNanos), new ArrayDeque<>());
         }
 
-        boolean mayTry(ByteBuffer key, long now) {
-            return wrongKeys.contains(key) || rate.hasRoom(now);
+        boolean mayTry(ByteBuffer key, long nowNanos) {
+            return wrongKeys.contains(key) || rate.hasRoom(nowNanos);
         }
 
-        void add(ByteBuffer key, long now) {
-            if (!wrongKeys.contains(key) && rate.allows(now)) {
+        void add(ByteBuffer key, long nowNanos) {
+            if (!wrongKeys.contains(key) && rate.allows(nowNanos)) {
                 wrongKeys.addFirst(key);
                 if (wrongKeys.size() > BURST) {
                     wrongKeys.removeLast();
@@ -66,18 +61,18 @@ final class KeyGuesses {
         }
     }
 
-    /** Returns the rights that the key grants; empty if the caller is locked out. {@code now} is in nanoseconds. */
-    synchronized Optional<Access> grant(IpAddress caller, String key, ApiKeys keys, long now) {
+    /** Returns empty if the caller is locked out. */
+    synchronized Optional<Access> grant(IpAddress caller, String key, ApiKeys keys, long nowNanos) {
         IpAddress network = caller.family() == Family.V4 ? caller : new IpAddress(Family.V6, caller.high(), 0);
         ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
         Guesser known = guessers.get(network);
-        if (known != null && !known.mayTry(digest, now)) {
+        if (known != null && !known.mayTry(digest, nowNanos)) {
             return Optional.empty();
         }
         Access grant = keys.grant(key);
         if (grant == Access.ANYONE) {
-            guessers.computeIfAbsent(network, _ -> new Guesser(now)).add(digest, now);
-            if (guessers.size() > ADDRESSES) {
+            guessers.computeIfAbsent(network, _ -> new Guesser(nowNanos)).add(digest, nowNanos);
+            if (guessers.size() > MAX_TRACKED_ADDRESSES) {
                 guessers.pollFirstEntry();
             }
         }
@@ -85,9 +80,8 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the key of a caller on this host. Local callers are never locked out. Behind a local HTTP proxy, all users
-     * share one address, so a lockout would also block the operator. Instead, the key checks of local callers are
-     * queued and limited to 100 per second in total.
+     * Callers on this host are slowed to 100 key checks per second instead of being locked out. All users behind a
+     * local HTTP proxy share one address, so a lockout would also block the operator.
      */
     Access grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

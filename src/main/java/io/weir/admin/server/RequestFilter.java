@@ -22,8 +22,7 @@ final class RequestFilter {
 
     private static final int REQUESTS_PER_SECOND = 5_000;
 
-    /** Seconds for which a browser may cache the answer to a preflight request. */
-    private static final int PREFLIGHT_AGE = 600;
+    private static final int PREFLIGHT_MAX_AGE_SEC = 600;
 
     private final RequestRate rate = new RequestRate(REQUESTS_PER_SECOND, REQUESTS_PER_SECOND, System.nanoTime());
 
@@ -41,7 +40,6 @@ final class RequestFilter {
         this.authenticator = authenticator;
     }
 
-    /** @throws HttpError if the request is refused */
     void pass(Context context) {
         Caller caller = Caller.of(context);
         // Javalin would obey this header, which would let a read-only caller make changes.
@@ -90,7 +88,6 @@ final class RequestFilter {
 
     private record Admission(Route route, Access rights) {}
 
-    /** Returns the caller's rights. Throws if the filter has not admitted the request for this route. */
     static Access rights(Context context, Route route) {
         if (context.attribute(ADMITTED) instanceof Admission admission && admission.route.equals(route)) {
             return admission.rights;
@@ -98,7 +95,7 @@ final class RequestFilter {
         throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
     }
 
-    /** Adds the CORS headers. Access-Control-Allow-Credentials is not needed, as the API key is sent in a header. */
+    /** Access-Control-Allow-Credentials is not needed, because the API key is sent in a header. */
     private void allowOrigin(Context context, Caller caller) {
         caller.header("Origin").filter(authenticator::isAllowed).ifPresent(origin -> {
             context.header("Access-Control-Allow-Origin", origin);
@@ -115,7 +112,7 @@ final class RequestFilter {
             String reading = methods.stream().filter(READING::contains).collect(Collectors.joining(", "));
             context.header("Access-Control-Allow-Methods", authenticator.mayChange(origin.get()) ? allowed : reading);
             context.header("Access-Control-Allow-Headers", "Authorization, Content-Type, X-API-Key");
-            context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_AGE));
+            context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_MAX_AGE_SEC));
         }
         context.status(204);
         context.skipRemainingHandlers();

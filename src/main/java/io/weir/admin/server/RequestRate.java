@@ -8,27 +8,25 @@ final class RequestRate {
     private double tokens;
     private long lastRefill;
 
-    /** @param now the current time in nanoseconds, on the clock that is passed to {@link #allows} */
-    RequestRate(int perSecond, int burst, long now) {
+    RequestRate(int perSecond, int burst, long nowNanos) {
         this.perNano = perSecond / 1e9;
         this.burst = burst;
         this.tokens = burst;
-        this.lastRefill = now;
+        this.lastRefill = nowNanos;
     }
 
-    synchronized boolean allows(long now) {
-        if (!hasRoom(now)) {
+    synchronized boolean allows(long nowNanos) {
+        if (!hasRoom(nowNanos)) {
             return false;
         }
         tokens--;
         return true;
     }
 
-    /** Whether the next request would be allowed. Does not consume a token. */
-    synchronized boolean hasRoom(long now) {
+    synchronized boolean hasRoom(long nowNanos) {
 
-        tokens = Math.min(burst, tokens + Math.max(0, now - lastRefill) * perNano);
-        lastRefill = Math.max(lastRefill, now);
+        tokens = Math.min(burst, tokens + Math.max(0, nowNanos - lastRefill) * perNano);
+        lastRefill = Math.max(lastRefill, nowNanos);
         return tokens >= 1;
     }
 }

@@ -23,8 +23,7 @@ final class ResponseBody extends OutputStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseBody.class);
 
-    /** The minimum size of a body that is worth compressing. */
-    private static final int LARGE = 8 << 10;
+    private static final int LARGE_BODY_BYTES = 8 << 10;
 
     /** The time limit for a whole response. Otherwise a very slow client could keep heap reserved indefinitely. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -65,7 +64,7 @@ final class ResponseBody extends OutputStream {
         if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
             throw new IOException("the client did not read the response within " + TIMEOUT.toSeconds() + " s");
         }
-        if (socket == null && beginning.size() + length >= LARGE) {
+        if (socket == null && beginning.size() + length >= LARGE_BODY_BYTES) {
             socket = open();
             beginning.writeTo(socket);
         }
@@ -77,7 +76,7 @@ final class ResponseBody extends OutputStream {
             return context.res().getOutputStream();
         }
         context.header("Content-Encoding", "gzip");
-        return new GZIPOutputStream(context.res().getOutputStream(), LARGE);
+        return new GZIPOutputStream(context.res().getOutputStream(), LARGE_BODY_BYTES);
     }
 
     private void finish() throws IOException {
@@ -88,7 +87,7 @@ final class ResponseBody extends OutputStream {
         }
     }
 
-    /** Parses an Accept-Encoding header (RFC 9110). */
+    /** See Accept-Encoding in RFC 9110. */
     private static boolean acceptsGzip(String header) {
         return Arrays.stream(header.toLowerCase(Locale.ROOT).split(","))
                 .map(String::strip)

@@ -91,7 +91,7 @@ final class TlsFiles {
         }
     }
 
-    /** Refuses a key that does not match the certificate. Java would accept it, and every handshake would fail. */
+    /** Java accepts a key that does not match the certificate, but every handshake then fails. */
     private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
         if (isPair(chain.getFirst().getPublicKey(), key)) {
             return;
@@ -104,7 +104,6 @@ final class TlsFiles {
                                 + ": use that certificate's key"));
     }
 
-    /** Whether the keys match. RSA keys are compared by modulus, other keys by verifying a test signature. */
     private static boolean isPair(PublicKey publicKey, PrivateKey privateKey) {
         if (publicKey instanceof RSAKey one && privateKey instanceof RSAKey other) {
             return one.getModulus().equals(other.getModulus());

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 /** Writes response records as JSON with names in kebab-case, and parses requests into maps and lists. */
 public final class ApiJson {
 
-    /** The nesting limit. The deepest valid configuration has eight levels. */
+    /** The deepest valid configuration has eight levels. */
     private static final int MAX_DEPTH = 32;
 
     private static final Pattern INTERNALS = Pattern.compile(
@@ -56,7 +56,6 @@ public final class ApiJson {
         MAPPER.writeValue(out, view);
     }
 
-    /** @throws HttpError if the body is not JSON, or has too many values */
     public static Object plain(byte[] body) {
         try (JsonParser parser = MAPPER.createParser(body)) {
             return onlyValue(parser);
@@ -88,8 +87,8 @@ public final class ApiJson {
     }
 
     /**
-     * Rewrites Jackson's message, which names its own classes and options, and echoes an unquoted token that could be
-     * an API key. Only the text tells these errors apart: even an early end is not always a JsonEOFException.
+     * Jackson's messages mention its internals, and can quote a token that is an API key. This method has to match
+     * their text, because the exception types do not tell the errors apart.
      */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());
@@ -135,7 +134,6 @@ public final class ApiJson {
         };
     }
 
-    /** Converts a configuration tree from {@link io.weir.config.ConfigTree} to JSON. */
     public static JsonNode node(Object tree) {
         return MAPPER.valueToTree(tree);
     }

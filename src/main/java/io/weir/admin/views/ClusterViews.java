@@ -85,7 +85,6 @@ public final class ClusterViews {
             long shadows,
             List<String> peerRoles) {}
 
-    /** The synchronization state of this node, and of each peer by id. */
     public record ClusterSyncView(boolean inSync, FlowsView sync, FactCounts facts, Map<String, PeerView> peers) {}
 
     /** @param factsDrawn whether this node has received the peer's health, circuit and drain states */

@@ -48,14 +48,12 @@ public record EventView(
     public static final String DNS = "dns";
     public static final String ROUTES = "routes";
 
-    /** The maximum number of targets that are listed by name in the description of a route change. */
-    private static final int MAX_NAMED = 8;
+    private static final int MAX_NAMED_TARGETS = 8;
 
-    /** The kinds of events that a client receives unless it asks for others. */
-    public static final List<String> COMMON =
+    public static final List<String> DEFAULT_KINDS =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
-    /** The kinds that are stored for later clients. Weight events are too frequent, and only follow from the others. */
+    /** The kinds in the list of recent events. Weight events are left out, because they are too frequent. */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =
@@ -139,9 +137,10 @@ public record EventView(
     }
 
     private static String describe(List<Target> targets) {
-        String more = targets.size() > MAX_NAMED ? " and " + (targets.size() - MAX_NAMED) + " more" : "";
+        String more =
+                targets.size() > MAX_NAMED_TARGETS ? " and " + (targets.size() - MAX_NAMED_TARGETS) + " more" : "";
         return targets.stream()
-                .limit(MAX_NAMED)
+                .limit(MAX_NAMED_TARGETS)
                 .map(target ->
                         target.destination().text() + (targets.size() == 1 ? "" : " (weight " + target.weight() + ")"))
                 .collect(Collectors.joining(", ", "", more));

@@ -23,7 +23,6 @@ import java.util.Optional;
 /** The default targets of a proxy, or the targets of one of its routes. Explains each target's effective weight. */
 record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> targets, ManagedNode node) {
 
-    /** Returns the default pool, followed by the pools of the source routes and the SNI routes. */
     static List<PoolStatus> of(ProxyStatus status, ManagedNode node) {
         Proxy proxy = status.proxy();
         List<PoolStatus> pools = new ArrayList<>();
@@ -41,7 +40,6 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
         return pools;
     }
 
-    /** Returns the target's address and port, or its configured text while it is unresolved. */
     static String id(TargetStatus target) {
         return target.endpoint().isPresent()
                 ? target.endpoint().get().toString()
@@ -69,8 +67,6 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
     }
 
     /**
-     * Explains a target's effective weight.
-     *
      * @param open the connections that count against the limit
      * @param limit the target's connection limit, or 0 if it has none
      */

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A summary of all targets, which is much cheaper to write and to read than their health and traffic views. */
+/** A summary of all targets. It is much cheaper to serialize and parse than the full health and traffic views. */
 public final class PoolViews {
 
     private PoolViews() {}
@@ -52,7 +52,6 @@ public final class PoolViews {
         }
     }
 
-    /** Lists the pools of all proxies, in configuration order. */
     public static List<PoolView> of(Snapshot snapshot, ManagedNode node) {
         Map<ProxyTarget, Traffic> traffic = node.stats().trafficByProxy();
         List<PoolStatus> pools = new ArrayList<>();

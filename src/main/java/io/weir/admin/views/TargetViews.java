@@ -162,7 +162,6 @@ public final class TargetViews {
         }
     }
 
-    /** @param health the health of all targets of the node, not only those of this proxy */
     public static HealthView health(ProxyStatus proxy, Map<ProxyTarget, TargetHealth> health, ManagedNode node) {
         List<TargetHealthView> targets = new ArrayList<>();
         for (PoolStatus pool : PoolStatus.of(proxy, node)) {
@@ -212,7 +211,6 @@ public final class TargetViews {
                 downtime.lastChangeMs());
     }
 
-    /** The duration of a check; empty if the check did not run. */
     public static Optional<Double> durationMs(CheckResult result) {
         return switch (result) {
             case CheckResult.Passed passed -> Optional.of(Views.millis(passed.latency()));

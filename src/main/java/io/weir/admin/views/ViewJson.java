@@ -24,7 +24,6 @@ public final class ViewJson {
 
     private ViewJson() {}
 
-    /** A mapper that writes field names and enum constants in kebab-case, and an empty {@code Optional} as null. */
     public static JsonMapper.Builder mapper(JsonFactory factory) {
         return JsonMapper.builder(factory)
                 .propertyNamingStrategy(PropertyNamingStrategies.KEBAB_CASE)
@@ -37,7 +36,7 @@ public final class ViewJson {
         return PropertyNamingStrategies.KebabCaseStrategy.INSTANCE.translate(component.getName());
     }
 
-    /** The JSON string of an enum constant: {@code HALF_OPEN} is {@code half-open}. */
+    /** {@code HALF_OPEN} becomes {@code half-open}. */
     public static String kebab(Enum<?> constant) {
         return WORDS.computeIfAbsent(
                 constant, key -> key.name().toLowerCase(Locale.ROOT).replace('_', '-'));

@@ -16,14 +16,14 @@ import java.util.concurrent.ExecutionException;
  */
 record Commands(Engine engine, Runnable store) {
 
-    /** Executes a command, and then waits until the state is stored, so that the change survives a crash. */
+    /** Returns only when the change is on disk, so that it survives a crash. */
     Snapshot executeAndStore(Event.Command command) {
         Snapshot done = execute(command);
         store.run();
         return done;
     }
 
-    /** Executes a command, and returns the engine's first snapshot after the change has reached the data path. */
+    /** Returns when the change has reached the data path. */
     Snapshot execute(Event.Command command) {
         try {
             return engine.submit(command).get();
@@ -39,7 +39,6 @@ record Commands(Engine engine, Runnable store) {
         }
     }
 
-    /** Converts a time of the engine's monotonic clock to wall-clock time. */
     Instant instant(long engineMs) {
         return Instant.now().minusMillis(engine.now() - engineMs);
     }

@@ -62,7 +62,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         }
     }
 
-    /** Returns a drain's current status. It is "cancelled" if the target was removed or a newer drain replaced it. */
+    /** A drain counts as cancelled if its target was removed, or if a newer drain replaced it. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;

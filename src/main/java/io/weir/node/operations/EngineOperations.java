@@ -52,7 +52,6 @@ public class EngineOperations implements Operations {
     private final Probes probes;
     private final Commands commands;
 
-    /** @param store writes the engine's state to disk, and returns when that is done */
     public EngineOperations(Engine engine, Probes probes, Runnable store) {
         this.engine = engine;
         this.probes = probes;
@@ -78,7 +77,6 @@ public class EngineOperations implements Operations {
         engine.report(withoutAddresses(hosts));
     }
 
-    /** Dry-runs a configuration like {@link #trial(Desired)}, but leaves host names unresolved instead of using DNS. */
     public Desired trialWithoutDns(Desired desired) {
         return outcome(withoutAddresses(names(desired).collect(Collectors.toSet())), new Event.Replace(desired));
     }
@@ -94,12 +92,15 @@ public class EngineOperations implements Operations {
         submit(resolve(hosts), command);
     }
 
-    /** Changes proxies, routes or rate limits. The engine already has {@code names}, the command's DNS results. */
+    /**
+     * Subclasses can intercept changes of proxies, routes and rate limits here.
+     *
+     * @param names the DNS results for the command's host names. They were already reported to the engine
+     */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);
     }
 
-    /** Returns the configuration that a command would produce, without changing anything. */
     protected Desired outcome(Event.NamesResolved names, Event.Command command) {
         return StateFold.fold(StateFold.fold(engine.state(), names, engine.now()), command, engine.now())
                 .desired()

@@ -59,7 +59,6 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return trafficByProxy(operations::status, counts);
     }
 
-    /** Returns the traffic of each proxy and target, with the data path's indexes translated to names. */
     public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
         Snapshot snapshot = snapshots.get();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
@@ -85,7 +84,6 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return hellos(operations.status(), counts);
     }
 
-    /** Returns the outcomes of TLS ClientHello messages for each proxy that has SNI routes. */
     public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();

@@ -26,16 +26,18 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. In stored form it exceeds
-     * 128 KiB, so that malloc returns the memory to the kernel when it is freed. It must be a power of two, and at most
-     * 2^14, so that an index in the batch fits into a long together with a prefix.
+     * The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. A stored batch exceeds
+     * 128 KiB, so that malloc returns its memory to the kernel.
+     *
+     * <p>The value must be a power of two and at most 2^14, because {@link #sort} packs a batch index into the low bits
+     * of a long.
      */
     private static final int RUN = 4096;
 
     /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
     private static final int WORDS = 5;
 
-    /** The memory of taken cursors is freed when they outnumber the remaining ones by this factor. */
+    /** The storage is compacted when it holds this many times more cursors than are left to take. */
     private static final int SHRINK_FACTOR = 32;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -46,10 +48,10 @@ final class SortedCursors implements AutoCloseable {
     private Arena arena = Arena.ofShared();
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
-    /** The number of cursors that use memory. It includes those that were taken. */
+    /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** The largest cursor kept when the capacity was last reached. Larger new cursors are dropped, to avoid gaps. */
+    /** Set when an overflow drops the cursors above it. Later cursors above it are dropped too, to avoid gaps. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**
@@ -71,7 +73,6 @@ final class SortedCursors implements AutoCloseable {
         this.capacity = capacity;
     }
 
-    /** Returns false if {@link #add} would drop the cursor. */
     boolean mayKeep(Cursor cursor) {
         return bound.isEmpty() || cursor.compareTo(bound.get()) < 0;
     }
@@ -94,7 +95,7 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** Keeps only the {@code count} (1 or more) smallest cursors, in new memory. Returns the largest of them. */
+    /** Returns the largest cursor that is kept. {@code count} must be at least 1. */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;
@@ -146,8 +147,8 @@ final class SortedCursors implements AutoCloseable {
     }
 
     /**
-     * Returns the first 49 bits of the sort key: the family, followed by an IPv4 address and its port, or by the first
-     * 48 bits of an IPv6 address. If the prefixes of two cursors differ, they order them as {@link Cursor} does.
+     * Returns the first 49 bits of a cursor's sort key. The top bit is the address family. The other 48 bits hold an
+     * IPv4 address and port, or the start of an IPv6 address.
      */
     private static long prefix(Flow.Peer client) {
         IpAddress address = client.address();
@@ -164,7 +165,6 @@ final class SortedCursors implements AutoCloseable {
         return bound.isEmpty();
     }
 
-    /** Removes and returns the smallest cursor. */
     Cursor take() {
         if (size < stored / SHRINK_FACTOR) {
             keepSmallest(size);

@@ -56,7 +56,6 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
         return selected;
     }
 
-    /** The names of the persistence groups that match the filter, by group number. */
     private Map<Integer, String> groups(Filter filter) {
         List<Snapshot.ProxyStatus> proxies = filter.proxy()
                 .map(name -> List.of(snapshot.get().proxy(name).orElseThrow(() -> RefusedException.unknownProxy(name))))

@@ -36,19 +36,17 @@ import java.util.function.Consumer;
  */
 public final class TrackedConnections implements Connections {
 
-    /** The number of flows that are ended in one call to the data path. */
     private static final int END_BATCH = 1024;
 
-    /** How many keys a listing buffers in its first scan, using up to 42 MB. Later scans buffer 4 times as many. */
+    /** The number of keys that a listing buffers in its first scan of the flow table. They take up to 42 MB. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
 
-    /** How many connections are looked up at once. The limit keeps the keys of a large page from filling the heap. */
+    /** Connections are looked up in batches of this size, so that the keys of a large page do not fill the heap. */
     private static final int LOOKUPS = 1024;
 
-    /** The maximum number of cached listings. The least recently used one is dropped first. */
-    private static final int MAX_LISTINGS = 4;
+    private static final int MAX_CACHED_LISTINGS = 4;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
 
@@ -159,7 +157,7 @@ public final class TrackedConnections implements Connections {
 
     private synchronized void keep(CachedListing cached) {
         cache.add(cached);
-        if (cache.size() > MAX_LISTINGS) {
+        if (cache.size() > MAX_CACHED_LISTINGS) {
             drop(cache.getFirst());
         }
         whenIdle.execute(() -> drop(cached));
@@ -171,7 +169,6 @@ public final class TrackedConnections implements Connections {
         }
     }
 
-    /** Iterates over the connections that match a filter, starting after a cursor. */
     private final class Listing {
         private final ConnectionFilter filter;
         private int capacity;
@@ -211,7 +208,6 @@ public final class TrackedConnections implements Connections {
             return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
-        /** Returns the keys of the next connections, at most {@code wanted}; an empty list at the end. */
         private List<Cursor> positions(long wanted) {
             List<Cursor> positions = new ArrayList<>(nextPageStart);
             nextPageStart.clear();
@@ -231,9 +227,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // If there is no filter and the buffer is large, the scan reads just the key of each flow. The buffer then
-            // also gets the keys of timed-out flows, which next() skips later. In a small buffer, those keys could take
-            // up all the room and force another scan.
+            // Reading only the keys is faster, but it also buffers timed-out flows, which next() must skip. A small
+            // buffer could fill up with such flows, which would force another scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

@@ -40,7 +40,6 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes why a connection failed. If Weir chose no target, the text gives the data path's reason, if known. */
     public String meaning(FailedConnection failed) {
         return meaning(failed, SEE_EXPLAIN);
     }
@@ -53,7 +52,6 @@ public record Diagnosis(
                 .orElseGet(() -> meaning(failed.failure(), failed.proxy(), sourceHint));
     }
 
-    /** Describes a kind of failure for a proxy. The likeliest cause of a missing reply depends on the proxy's mode. */
     public String meaning(Failure failure, Optional<String> proxy) {
         return meaning(failure, proxy, SEE_EXPLAIN);
     }
@@ -76,7 +74,6 @@ public record Diagnosis(
                 .orElse(failure.meaning());
     }
 
-    /** Describes the client's recent failed connections to the VIP, with one line per target and kind of failure. */
     private List<String> recentFailures(Question question) {
         Instant since = Instant.now().minus(RECENT);
         ConnectionFilter filter = new ConnectionFilter(
@@ -98,8 +95,6 @@ public record Diagnosis(
     }
 
     /**
-     * Explains how a connection would be handled.
-     *
      * @param nameOf returns a peer's display name
      * @param steering describes how a running rebalance affects a target; empty if it does not
      */

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 /** Puts the data path's prediction for a connection into words, with the names and rules of the configuration. */
 final class Explainer {
 
-    /** The reasons with which a packet is passed to the kernel, but reaches no target. */
+    /** With these reasons, the data path passes a packet to the kernel, but the packet reaches no target. */
     private static final Set<Reason> UNSERVED = Set.of(Reason.NOT_SERVICE, Reason.NO_ROUTE, Reason.FORWARDING_OFF);
 
     private static final Set<Reason> REFUSALS_FOR_ALL_TARGETS = Set.of(Reason.SOURCE_LIMITED, Reason.HELLO_REJECTED);
@@ -67,7 +67,6 @@ final class Explainer {
         this.steering = steering;
     }
 
-    /** Describes a reason for refusing a connection. Returns null for a reason that has no description. */
     static @Nullable String describeRefusal(Reason reason) {
         return switch (reason) {
             case NOT_SERVICE ->
@@ -131,8 +130,8 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would certainly be refused. Without a client port, it might go to any of several targets,
-     * so the reason must apply to all of them, as the client's rate limit does.
+     * If the operator gives no client port, several targets are possible. The connection then counts as refused only if
+     * the reason applies to every target, as the client's rate limit does.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();
@@ -304,7 +303,6 @@ final class Explainer {
                 : "; packets are translated from IPv4 to IPv6";
     }
 
-    /** Explains what can happen later to the connection: fragmentation, an idle timeout, or a node failure. */
     private void addLaterEvents(Proxy proxy) {
         Settings settings = snapshot.settings().orElseThrow();
         if (question.protocol() == Protocol.UDP

@@ -11,7 +11,6 @@ import java.util.OptionalInt;
 /** Asks the data path how it would handle a connection, and traces packets, without affecting traffic. */
 public interface Inspection {
 
-    /** @param interfaceIndex the interface on which the connection arrives */
     Prediction predict(Question question, int interfaceIndex);
 
     /** The index of the interface on the route to an address; the loopback interface for a local address. */
@@ -25,7 +24,6 @@ public interface Inspection {
     /** A running trace. It ends when it is closed, or a few seconds after it was last read. */
     interface Trace extends AutoCloseable {
 
-        /** Returns the packets that were captured since the last call. */
         List<TracedPacket> read();
 
         /** The number of matching packets that were skipped, because too many came in one second. */

@@ -10,7 +10,7 @@ import java.util.Optional;
 public record Question(
         Protocol protocol, IpAddress client, Optional<Integer> clientPort, Flow.Peer vip, Optional<String> serverName) {
 
-    /** The wildcard name that covers the server name, such as {@code *.example.com} for {@code www.example.com}. */
+    /** Returns {@code *.example.com} for the server name {@code www.example.com}. */
     public Optional<String> wildcard() {
         return serverName.filter(name -> name.contains(".")).map(name -> "*" + name.substring(name.indexOf('.')));
     }
