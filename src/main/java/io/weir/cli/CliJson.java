@@ -65,7 +65,7 @@ public final class CliJson {
         return PARSERS.createParser(text);
     }
 
-    /** Parses a JSON object or array while it arrives, and closes the stream. */
+    /** Parses a JSON object or array without waiting for the end of the stream. Closes the stream. */
     public static <T> T read(InputStream text, Parsing<T> parsing) throws IOException {
         try (JsonParser parser = PARSERS.createParser(text)) {
             JsonToken first = parser.nextToken();
@@ -76,7 +76,6 @@ public final class CliJson {
         }
     }
 
-    /** The {@link Parsing} that keeps the whole value as a tree. */
     public static JsonNode tree(JsonParser parser) throws IOException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> {

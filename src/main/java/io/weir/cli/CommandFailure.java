@@ -54,7 +54,6 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCode.UNREACHABLE, problem);
     }
 
-    /** Runs the parser of an option's value. An {@link IllegalArgumentException} becomes a usage error. */
     public static <T> T parsing(String option, Supplier<T> parser) {
         try {
             return parser.get();
@@ -75,7 +74,6 @@ public final class CommandFailure extends RuntimeException {
         }
     }
 
-    /** Checks an option's value, which is null if the option was not given. Both limits are inclusive. */
     public static void requireRange(String option, @Nullable Number value, long min, long max) {
         if (value != null && (value.longValue() < min || value.longValue() > max)) {
             throw usage(option + " must be from " + min + " to " + max + ", not " + value);

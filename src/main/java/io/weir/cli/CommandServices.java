@@ -19,24 +19,23 @@ import org.jspecify.annotations.Nullable;
 /** Everything that commands need from the host, so that tests can replace it. Methods throw {@link CommandFailure}. */
 public interface CommandServices {
 
-    /** Preloads what a node needs for its start. This runs in the background while the configuration is parsed. */
+    /** Starts to preload what a node needs. The work runs in the background while the configuration is parsed. */
     void expectStart();
 
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));
     }
 
-    /** The value of an environment variable. A blank one counts as unset, because scripts often pass empty values. */
+    /** A blank variable counts as unset, because scripts often pass empty values. */
     default Optional<String> nonBlank(String variable) {
         return environment(variable).filter(value -> !value.isBlank());
     }
 
-    /** The value of an option, or else of the environment variable that gives its default. */
     default Optional<Path> pathOr(@Nullable Path option, String variable) {
         return option == null ? nonBlank(variable).map(Path::of) : Optional.of(option);
     }
 
-    /** Asks the user a question in the terminal. Returns the answer; empty without a terminal. */
+    /** Returns empty if there is no terminal. EOF counts as a blank answer. */
     default Optional<String> ask(String question) {
         return terminal().map(console -> Objects.requireNonNullElse(console.readLine("%s", question), ""));
     }
@@ -50,10 +49,9 @@ public interface CommandServices {
         return Optional.ofNullable(System.console()).filter(Console::isTerminal);
     }
 
-    /** Reads and validates a configuration file. */
     Configuration load(Path file);
 
-    /** Like {@link #load}, but uses the last good content of an access list that is missing, invalid or empty. */
+    /** Like {@link #load}, but if an access list is missing, invalid or empty, its last good content is used. */
     Configuration loadForStart(Path file);
 
     /**
@@ -65,10 +63,8 @@ public interface CommandServices {
     /** The errors that {@link #check} finds in a configuration text, by line number. Line 0 means the whole text. */
     Map<Integer, String> errors(String text);
 
-    /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
 
-    /** Names the files in which the node with this pin path stores its state. */
     default StateFiles stateFiles(Path pinPath) {
         return StateFiles.of(pinPath);
     }
@@ -82,7 +78,7 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** Lists the problems that would prevent the systemd service's next start; none if it does not use this file. */
+    /** Lists what would prevent the next start of the systemd service. Empty if the service uses another file. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
@@ -94,7 +90,7 @@ public interface CommandServices {
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 
-    /** Lists what the configuration needs but this host currently lacks, one line each. */
+    /** Returns one line for each requirement of the configuration that this host does not meet. */
     List<String> missingOnHost(Desired desired);
 
     /** Lists those problems of {@link #missingOnHost} that affect only some clients, or only a failover. */
@@ -106,7 +102,7 @@ public interface CommandServices {
     /** Starts a node: attaches the data path, or takes over an existing one. Returns once packets are forwarded. */
     Daemon start(RunRequest request);
 
-    /** Gives direct access to the node whose BPF objects are pinned under this path, bypassing the admin API. */
+    /** Accesses a node through its pinned BPF objects instead of the admin API. */
     PinnedNode pinned(Path pinPath);
 
     Network network();
@@ -114,7 +110,6 @@ public interface CommandServices {
     /** Writes a configuration file, and keeps a backup copy of the old one beside it. */
     void writeShared(Path file, String text);
 
-    /** Writes the record of the changes that {@code weir setup} made. */
     void writeRecord(Path file, String text);
 
     /** Runs a command of this host, such as {@code systemctl}. Returns an error message; empty on success. */

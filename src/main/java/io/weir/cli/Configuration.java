@@ -27,7 +27,6 @@ public record Configuration(
         notes = List.copyOf(notes);
     }
 
-    /** Returns a copy with the configuration replaced by {@code served}, and with these warnings and notes added. */
     public Configuration with(Desired served, List<String> moreWarnings, List<String> moreNotes) {
         return new Configuration(
                 served,
@@ -37,12 +36,11 @@ public record Configuration(
                 unusableFiles);
     }
 
-    /** Adds the error that the data path is too small. Other errors are kept instead, as a node reports them first. */
+    /** Adds the error that the data path is too small. Existing errors take precedence, as in {@code weir run}. */
     public Configuration withShortage(String error) {
         return refusals.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
     }
 
-    /** @throws CommandFailure if a configured key or certificate is invalid */
     public void requireUsableFiles() {
         CommandFailure.refuseIfAny(unusableFiles.get());
     }

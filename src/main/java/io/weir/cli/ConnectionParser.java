@@ -26,7 +26,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ConnectionSerializer.FIELDS.toArray(SerializedString[]::new);
 
-    /** The number of values after the index in a short connection. {@link ShortConnection#FORMAT} lists them. */
+    /** The number of values that follow the leading index in {@link ShortConnection#FORMAT}. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();
@@ -61,7 +61,7 @@ public final class ConnectionParser {
     /** Reads an object's values, in the order of {@link #FIELDS}. A value that is missing or null stays null. */
     private static @Nullable Object[] values(JsonParser json) throws IOException {
         @Nullable Object[] values = new Object[FIELDS.length];
-        // Jackson recognizes the expected name much faster than it decodes an arbitrary name.
+        // Guess the next field's name: Jackson compares a name much faster than it decodes one.
         for (int expected = 0; ; expected = expected + 1 < FIELDS.length ? expected + 1 : 0) {
             if (!json.nextFieldName(FIELDS[expected])) {
                 if (!json.hasToken(JsonToken.FIELD_NAME)) {

@@ -22,11 +22,11 @@ public final class ControlCharacters {
         return first == characters.length ? text : new String(characters);
     }
 
-    /** Returns the index of the first control character in the range, or {@code end} if there is none. */
+    /** Returns {@code end} if the range has no control character. */
     private static int find(char[] text, int start, int end) {
         for (int i = start; i < end; i++) {
             char character = text[i];
-            // Testing for printable ASCII first makes this loop faster without the C2 compiler.
+            // The range test is redundant, but it makes the loop faster when the JVM runs without the C2 compiler.
             if ((character < ' ' || character > '~') && Character.isISOControl(character)) {
                 return i;
             }
@@ -38,7 +38,6 @@ public final class ControlCharacters {
         return CONTROL_IN_LINES.matcher(text).replaceAll(String.valueOf(REPLACEMENT));
     }
 
-    /** Replaces control characters, except line feeds and tabs, with Unicode escapes. */
     public static String escape(String text) {
         StringWriter escaped = new StringWriter();
         escaping(new PrintWriter(escaped)).write(text);

@@ -12,9 +12,8 @@ import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats a log event with its time and level. For the systemd journal, which adds the time itself, each line begins
- * with the priority in angle brackets instead (sd-daemon(3)). A line without that prefix would get the default
- * priority.
+ * Formats log events. A line normally starts with the time and the level. The systemd journal adds the time itself, and
+ * expects a syslog priority at the start of every line instead (sd-daemon(3)).
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 
@@ -37,7 +36,6 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
                 : String.format("%s %-5s ", TIME.format(event.getInstant()), event.getLevel()) + text;
     }
 
-    /** Formats a fatal error message. If stderr is the systemd journal, marks each line with syslog priority "err". */
     public static String formatProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
@@ -55,7 +53,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
         };
     }
 
-    /** Whether {@code descriptor} is the systemd journal. {@code stream} is $JOURNAL_STREAM, as "device:inode". */
+    /** @param stream the value of $JOURNAL_STREAM, which has the form "device:inode" */
     static boolean isJournal(@Nullable String stream, Path descriptor) {
         if (stream == null) {
             return false;

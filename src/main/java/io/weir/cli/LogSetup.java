@@ -24,7 +24,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     private static final String LEVEL = "weir.log.level";
     private static final String EXCEPTIONS = "weir.log.exceptions";
 
-    /** Enables Weir's debug messages and stack traces. Call it before the first logger is created. */
+    /** Must be called before the first logger is created. */
     public static void beVerbose() {
         System.setProperty(LEVEL, "DEBUG");
         System.setProperty(EXCEPTIONS, "true");

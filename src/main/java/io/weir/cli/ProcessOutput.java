@@ -16,7 +16,6 @@ public record ProcessOutput(boolean succeeded, String text) {
         return new ProcessOutput(process.onExit().join().exitValue() == 0, text.strip());
     }
 
-    /** Runs a program, and discards its stderr. Returns empty if the program fails or is not installed. */
     public static Optional<String> ifSuccessful(ProcessBuilder command) {
         try {
             ProcessOutput output = of(command.redirectError(Redirect.DISCARD));

@@ -81,7 +81,7 @@ public final class ViewReader {
             }
         }
 
-        /** Creates the record. First, each null in {@code values} is replaced by a value read from {@code object}. */
+        /** The components that are null in {@code values} are read from {@code object}. */
         private Object create(Object[] values, JsonNode object) {
             for (int i = 0; i < values.length; i++) {
                 if (values[i] == null) {
@@ -144,12 +144,10 @@ public final class ViewReader {
         return view.cast(recordReader(view).read(object));
     }
 
-    /** Reads a JSON object straight from the parser, without building a JSON tree. */
     public static <T extends Record> T parse(JsonParser parser, Class<T> view) throws IOException {
         return view.cast(recordReader(view).parse(parser));
     }
 
-    /** Reads each element of a JSON array with {@link #parse}, and returns the wanted ones. */
     public static <T extends Record> List<T> parseList(JsonParser parser, Class<T> view, Predicate<T> wanted)
             throws IOException {
         if (!parser.isExpectedStartArrayToken()) {
@@ -169,7 +167,7 @@ public final class ViewReader {
         return array.valueStream().map(object -> read(object, view)).toList();
     }
 
-    /** Filters a JSON array. Returns the original JSON elements, so that {@code --json} also prints unknown fields. */
+    /** Returns the original JSON elements, so that {@code --json} also prints unknown fields. */
     public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
         ArrayNode found = JsonNodeFactory.instance.arrayNode();
         array.valueStream().filter(object -> wanted.test(read(object, view))).forEach(found::add);

@@ -11,7 +11,6 @@ public final class FileArgument {
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
-    /** Returns this argument, or else the value of -c. Throws if the two name different files. */
     public @Nullable Path or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),

@@ -51,12 +51,7 @@ public record NodeAddress(
         Optional<String> whyDisabled,
         boolean isExplicit) {
 
-    /**
-     * Determines the address from the options, the environment and the configuration file.
-     *
-     * @param note receives a warning if the configuration file has errors
-     * @throws CommandFailure if the URL, the key or a certificate file is invalid
-     */
+    /** @param note receives a warning if the configuration file has errors */
     public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
         Optional<Path> config = options.config(services);
         Optional<URI> named = Optional.ofNullable(options.url)
@@ -80,7 +75,6 @@ public record NodeAddress(
         return new NodeAddress(url, key, trust, file.map(NodeLocation::pinPath), whyDisabled, named.isPresent());
     }
 
-    /** Returns the address of this host's node from its settings alone, ignoring the environment. */
     public static NodeAddress of(AdminApi api) {
         return new NodeAddress(url(api), key(api), trust(api), Optional.empty(), Optional.empty(), false);
     }
@@ -114,7 +108,6 @@ public record NodeAddress(
         }
     }
 
-    /** Throws {@link CommandFailure} if the configuration file and the option --pin-path name different paths. */
     public static void requirePinPath(
             Path option, @Nullable Path file, CommandServices services, Consumer<String> note) {
         Optional<NodeLocation> node = file == null ? Optional.empty() : locate(file, false, services, note);
@@ -152,7 +145,6 @@ public record NodeAddress(
         return URI.create((api.tls().isPresent() ? "https://" : "http://") + host + ":" + api.port());
     }
 
-    /** Returns the configured key, or else reads the first readable key file: full access before read-only. */
     private static Optional<String> key(AdminApi api) {
         return api.apiKey()
                 .or(() -> Stream.concat(api.apiKeyFile().stream(), api.readOnlyKeyFile().stream())
@@ -175,7 +167,7 @@ public record NodeAddress(
         }
     }
 
-    /** Parses an API key. Errors never quote the secret text; they name its {@code origin} instead. */
+    /** The key is secret, so error messages name its {@code origin} and never quote it. */
     private static String key(byte[] text, String origin) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), origin + " holds no key: a key is one line without blanks");
@@ -234,7 +226,7 @@ public record NodeAddress(
         return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
-    /** The JDK's host name check throws a plain exception. An untrusted chain gives a subclass, or has a cause. */
+    /** The JDK reports a wrong host name with a plain CertificateException that has no cause. */
     private static boolean isForAnotherName(CertificateException refused) {
         return refused.getClass() == CertificateException.class && refused.getCause() == null;
     }

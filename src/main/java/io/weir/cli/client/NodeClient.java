@@ -48,7 +48,7 @@ public final class NodeClient {
     private static final String API = "/api/v1/";
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The response timeout. It allows for a request that has to wait for the slowest possible health check. */
+    /** Long enough for a request that waits for the slowest possible health check. */
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
@@ -57,7 +57,6 @@ public final class NodeClient {
     private final FrozenNodeDetector frozenNodes;
     private final Optional<SSLSocketFactory> tls;
 
-    /** @throws CommandFailure if there is no admin API to call */
     public NodeClient(NodeAddress address) {
         this(address, FrozenNodeDetector.DEFAULT);
     }
@@ -84,7 +83,6 @@ public final class NodeClient {
         return ViewReader.read(get(path), view);
     }
 
-    /** Sends a GET request. Returns empty if the node answers 404. */
     public Optional<JsonNode> find(String path) {
         Response response = send("GET", path);
         return response.isNotFound() ? Optional.empty() : Optional.of(response.json());
@@ -114,7 +112,6 @@ public final class NodeClient {
         return watched(!method.equals("GET"), () -> receive(open(method, API + path, body), _ -> {}));
     }
 
-    /** Sends a GET without waiting for the response, so that requests can overlap. */
     public Pending getAsync(String path) {
         return new Pending(API + path);
     }
@@ -136,7 +133,6 @@ public final class NodeClient {
         return getAsync(path, parser -> ViewReader.parse(parser, view));
     }
 
-    /** @throws CommandFailure if the node refuses the request */
     private InputStream body(HttpURLConnection http) throws IOException {
         if (http.getResponseCode() >= 400) {
             throw receive(http, _ -> {}).refusal();
@@ -197,7 +193,7 @@ public final class NodeClient {
             return parsed();
         }
 
-        /** Returns empty for a refusal with this error code. The HTTP status alone does not identify an error. */
+        /** Returns empty if the node has refused the request with this error code. Other refusals throw. */
         public Optional<JsonNode> unless(String code) {
             return status >= 400 && error().code().equals(code) ? Optional.empty() : Optional.of(json());
         }
@@ -264,7 +260,7 @@ public final class NodeClient {
         }
     }
 
-    /** Asks whether the node is ready. This request needs no API key. */
+    /** This request needs no API key. */
     public ReadyView ready() {
         Response response = watched(false, () -> receive(open("GET", "/ready", null), _ -> {}));
         if (response.status != 200) {
@@ -281,7 +277,6 @@ public final class NodeClient {
         return ready;
     }
 
-    /** Runs a request, and fails if the node is unreachable or frozen. */
     private <T> T watched(boolean isChange, Callable<T> request) {
         try {
             return frozenNodes.await(request, this::probeTimesOut, () -> frozen(isChange));
@@ -311,7 +306,6 @@ public final class NodeClient {
                 + (isChange ? ". The request may still take effect when the node resumes" : ""));
     }
 
-    /** Connects and sends a request. */
     private HttpURLConnection open(String method, String path, @Nullable Map<String, ?> body) throws IOException {
         byte[] content = body == null ? new byte[0] : CliJson.write(body).getBytes(StandardCharsets.UTF_8);
         HttpURLConnection http = request(method, path, content.length);
@@ -329,7 +323,6 @@ public final class NodeClient {
         return http;
     }
 
-    /** Reads a response. The callback {@code prefix} gets its first bytes as soon as they arrive. */
     private Response receive(HttpURLConnection http, Consumer<byte[]> prefix) throws IOException {
         int status = http.getResponseCode();
         try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
@@ -373,7 +366,6 @@ public final class NodeClient {
                 "the server at " + address + " is not a Weir node (" + reason + "): name the node with --url or -c");
     }
 
-    /** Builds a path from segments, which may contain any character. */
     public static String path(String... segments) {
         return Stream.of(segments)
                 .map(segment ->

@@ -23,7 +23,6 @@ public final class NodeOrPins extends NodeOptions {
     /** Whether -c names a configuration file to validate, rather than the file of the running node. */
     private boolean checksFile;
 
-    /** Selects the configuration file to validate. Throws if the option -c names a different file. */
     public void config(FileArgument argument) {
         config = argument.or(config);
         checksFile = true;
@@ -33,7 +32,7 @@ public final class NodeOrPins extends NodeOptions {
         return pins != null;
     }
 
-    /** Returns the name of the first of these options that the user has set, except -c. */
+    /** The option -c does not count. */
     public Optional<String> firstGiven() {
         return pins != null && apiOption().isEmpty() ? Optional.of("--pin-path") : apiOption();
     }

@@ -12,7 +12,6 @@ public record QueryString(String text) {
         return new QueryString("").with(name, value);
     }
 
-    /** Returns a copy with one more parameter. A parameter whose value is null is left out. */
     public QueryString with(String name, @Nullable Object value) {
         if (value == null) {
             return this;

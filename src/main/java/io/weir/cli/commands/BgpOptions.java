@@ -42,7 +42,7 @@ final class BgpOptions {
             description = "The routers' autonomous system (default: any other than the nodes')")
     private @Nullable Long routerAs;
 
-    /** Takes the values of --peer after the first one, and the values of --source-address. */
+    /** @param morePeers the values of all --peer options except the first */
     Optional<SetupRequest.Peering> peering(List<String> morePeers, List<String> sources) {
         List<Cidr> networks = CommandFailure.parsing("--source-address", () -> networks(sources));
         refuseIf(

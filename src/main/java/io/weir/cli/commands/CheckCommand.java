@@ -51,8 +51,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // packaging/lifecycle.sh searches this output for "no proxy" (see ConfigurationSummary). If a data path is
-            // attached, the script then does not start Weir, which would remove the proxies that are serving traffic.
+            // packaging/lifecycle.sh searches this output for the words "no proxy". It must not start Weir with an
+            // empty configuration, because Weir would then remove the proxies of an attached data path.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

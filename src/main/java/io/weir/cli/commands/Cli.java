@@ -64,7 +64,6 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
             new Listed("Manage the cluster", "cluster", ClusterCommand::new),
             new Listed("Manage the cluster", "standby", StandbyCommand::new));
 
-    /** Runs a command line, and returns one of the {@link ExitCode} values. */
     public int run(String... arguments) {
         List<String> words = List.of(arguments);
         boolean verbose = words.contains("-v") || words.contains("--verbose");
@@ -156,7 +155,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
                         line.isUsageHelpRequested() || line.getCommandSpec().helpCommand());
     }
 
-    /** Collects all errors of a command line, because picocli throws only the first one. */
+    /** picocli throws only the first error, so this method parses the command line again to find all errors. */
     private static Stream<Exception> errors(CommandLine lenientParser, String... arguments) {
         collectErrors(lenientParser);
         return Stream.iterate(lenientParser.parseArgs(arguments), Objects::nonNull, ParseResult::subcommand)
@@ -203,7 +202,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         }
     }
 
-    /** Parses a decimal integer. A leading zero is rejected, because the user may have meant an octal number. */
+    /** Rejects a leading zero, because the user may have meant an octal number. */
     private static int parseInteger(String text) {
         if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
             return Integer.parseInt(text);
@@ -211,7 +210,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         throw new WrongValue("'" + text + "' is not a whole number: write digits only, as in 30");
     }
 
-    /** Parses a plain decimal number. Rejects forms such as 1e3, 1f and NaN, which Java's own parser accepts. */
+    /** Rejects forms such as 1e3, 1f and NaN, which Java's own parser accepts. */
     private static double parseDecimal(String text) {
         if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
             return Double.parseDouble(text);

@@ -27,7 +27,7 @@ final class CloudOptions {
         return new Cloud(Optional.ofNullable(hook).map(CloudOptions::path), vmTimers);
     }
 
-    /** Rejects special characters, as the path goes unescaped into the configuration and the peer's setup command. */
+    /** Rejects special characters, because the path is copied unescaped into weir.edn and into a shell command. */
     private static String path(String program) {
         refuseIf(
                 !program.matches("aws|hetzner|/[A-Za-z0-9._/-]+"),

@@ -19,7 +19,7 @@ final class CommandFirst {
 
     private CommandFirst() {}
 
-    /** Moves the command's name to the front. {@code weir} creates the parser for the top-level options. */
+    /** @param weir creates the parser for the top-level options */
     static String[] arrange(String[] arguments, Set<String> commands, Supplier<CommandLine> weir) {
         List<String> words = List.of(arguments);
         for (int i = 0; i < words.size(); i++) {
@@ -36,12 +36,10 @@ final class CommandFirst {
         return arguments;
     }
 
-    /** Whether the word is {@code help} or {@code version}, which are aliases for the options of the same name. */
     static boolean isBuiltIn(String word) {
         return word.equals(HELP) || word.equals(VERSION);
     }
 
-    /** Whether {@code before} ends with an option that needs a value, so that the next word is not a command. */
     private static boolean isValue(List<String> before, Supplier<CommandLine> weir) {
         if (before.isEmpty()) {
             return false;

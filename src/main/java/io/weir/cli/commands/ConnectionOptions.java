@@ -48,7 +48,7 @@ final class ConnectionOptions {
                 .with("state", state);
     }
 
-    /** Builds a filter for reading the flow table directly. Rejects --proxy, because the table has no proxy names. */
+    /** Rejects --proxy, because the flow table does not store proxy names. */
     Predicate<Flow> pinnedFlowFilter() {
         if (proxy != null) {
             throw CommandFailure.unreachable(
@@ -57,7 +57,6 @@ final class ConnectionOptions {
         return parse()::matches;
     }
 
-    /** The parsed options. An option that was not given is null. */
     private record Filter(
             @Nullable Endpoint target,
             @Nullable Cidr client,
@@ -71,7 +70,7 @@ final class ConnectionOptions {
         }
     }
 
-    /** Compares address and port. The IPv6 zone is ignored, because the flow table does not store it. */
+    /** Ignores the IPv6 zone, because the flow table does not store it. */
     private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
         return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }

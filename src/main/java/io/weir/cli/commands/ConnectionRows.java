@@ -33,10 +33,8 @@ final class ConnectionRows {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
-    /** The number of connections that are printed at once. The columns can get wider between these parts. */
     private static final int PAGE_SIZE = ConnectionRoutes.LARGEST_PAGE;
 
-    /** A path of the admin API that lists connections, and the size of its largest page. */
     private record Listing(String path, int pageSize) {
         static final Listing FULL = new Listing("connections", PAGE_SIZE);
         static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
@@ -52,18 +50,18 @@ final class ConnectionRows {
 
     private ConnectionRows() {}
 
-    /** Prints the connections of a node. The next page is requested while the current one is parsed and printed. */
+    /** Requests the next page while the current page is parsed and printed. */
     static void print(NodeClient node, QueryString filter, int limit, ConnectionPrinter printer) {
         boolean isCompact = limit > PAGE_SIZE && !printer.isJson();
         Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
         NodeClient.Pending page = listing.request(node, filter, limit);
         if (isCompact && page.await().isNotFound()) {
-            // An older node lacks this path. If the 404 means an unknown proxy, the next request reports that.
+            // An older node has no compact listing. An unknown proxy also causes a 404, which the retry reports.
             listing = Listing.FULL;
             page = listing.request(node, filter, limit);
         }
         while (page != null) {
-            // The page is not parsed yet, but it is full whenever there is a next page.
+            // Assume that the current page is full. If it is not, there is no next page to request.
             long left = limit - printer.printed() - listing.pageSize;
             String after = page.peek("next").orElse(null);
             NodeClient.Pending next =
@@ -77,8 +75,8 @@ final class ConnectionRows {
             return printer.printJson(ViewReader.read(page.json(), RawPage.class).connections());
         }
         List<ConnectionView> rows = page.connections();
-        // Print a compact page in parts, so that the column widths do not depend on the path that the node supports.
-        // An empty page still prints the heading.
+        // Column widths are computed per batch. Use batches of PAGE_SIZE rows, so that the compact and the full listing
+        // look the same. The loop runs at least once, to print the heading.
         int start = 0;
         boolean isOpen;
         do {
@@ -88,7 +86,7 @@ final class ConnectionRows {
         return isOpen;
     }
 
-    /** Prints the connections of a pinned flow table, which passes each flow to a visitor until that returns false. */
+    /** @param table passes each flow to a visitor, until the visitor returns false */
     static void print(
             Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> table,
             Predicate<Flow> wanted,

@@ -167,7 +167,10 @@ final class ConnectionsCommand extends PrintingCommand {
         }
     }
 
-    /** Once rows are printed, a failure must not cause the fallback to the pinned flow table, which repeats them. */
+    /**
+     * Changes the exit code of a failure in the middle of the list. With {@code UNREACHABLE}, the command would fall
+     * back to the pinned flow table and print the same rows again.
+     */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();

@@ -57,8 +57,8 @@ final class DetachCommand extends Subcommand {
     }
 
     /**
-     * Returns the pin path that a configuration file sets. A file with errors never yields the default path: the error
-     * could be a misspelled {@code :pin-path}, and the default path could belong to another node.
+     * Refuses the default pin path if the file has errors. An error could be a misspelled {@code :pin-path}, and the
+     * default path could belong to another node.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

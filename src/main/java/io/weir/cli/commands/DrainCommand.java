@@ -39,7 +39,7 @@ final class DrainCommand extends NodeCommand {
 
     private static final long MAX_TIMEOUT_SECONDS = ControlPlane.Drains.MAX_TIMEOUT_MS / 1000;
 
-    /** The polling interval of --wait. The node updates its connection counts at most ten times a second. */
+    /** Faster polling gains little: the node updates its connection counts at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** How long --wait keeps polling an unreachable node. The node may be restarting, and drains survive a restart. */

@@ -22,12 +22,10 @@ abstract class NodeCommand extends PrintingCommand {
         run(new NodeClient(NodeAddress.of(node, services(), this::note)));
     }
 
-    /** Checks the options before the node is called, and throws {@link CommandFailure} if they are invalid. */
     void validateOptions() {}
 
     abstract void run(NodeClient node);
 
-    /** Prints what a new configuration revision changes, the effects of those changes, and the node's message. */
     final void report(JsonNode response) {
         show(response, RevisionResultView.class, result -> {
             result.changes().forEach(change -> out().println(change.detailedLine()));
@@ -44,7 +42,7 @@ abstract class NodeCommand extends PrintingCommand {
         }
     }
 
-    /** @throws CommandFailure if the text is not an ADDRESS:PORT, a host, or a target's name */
+    /** Accepts an ADDRESS:PORT, a host, or a target's name. */
     static void requireTargets(String text) {
         if (TargetName.of(text).isEmpty()) {
             target(text);

@@ -27,7 +27,6 @@ abstract class PrintingCommand extends Subcommand {
 
     abstract void run();
 
-    /** Sets exit code 1 for a negative result that the command prints itself. The command continues. */
     final void markFailedIf(boolean isNegative) {
         if (isNegative) {
             exitCode = ExitCode.FAILED;
@@ -46,7 +45,6 @@ abstract class PrintingCommand extends Subcommand {
         }
     }
 
-    /** Prints a node's response: unchanged if {@code --json} is given, otherwise as text by calling {@code text}. */
     final <T extends Record> void show(JsonNode response, Class<T> view, Consumer<T> text) {
         show(response, () -> text.accept(ViewReader.read(response, view)));
     }
@@ -55,7 +53,6 @@ abstract class PrintingCommand extends Subcommand {
         show(value, () -> out().println(line));
     }
 
-    /** Prints a response that has only a message, and sets the matching exit code. */
     final void showMessage(JsonNode response) {
         Done done = ViewReader.read(response, Done.class);
         showLine(response, done.message());

@@ -34,7 +34,6 @@ final class Privileges {
 
     private Privileges() {}
 
-    /** Throws {@link CommandFailure} unless the process has CAP_NET_ADMIN, CAP_BPF, CAP_PERFMON and {@code more}. */
     static void require(String command, Capability... more) {
         try {
             missing(Files.readAllLines(STATUS), more).ifPresent(problem -> {
@@ -45,7 +44,7 @@ final class Privileges {
         }
     }
 
-    /** Names the missing capabilities, with advice. {@code status} has the lines of /proc/PID/status (proc(5)). */
+    /** @param status the lines of /proc/PID/status (proc(5)) */
     static Optional<String> missing(List<String> status, Capability... more) {
         long effective = set(status, "CapEff:");
         List<Capability> missing = new ArrayList<>(List.of(Capability.CAP_NET_ADMIN));
@@ -73,7 +72,7 @@ final class Privileges {
         return Long.parseUnsignedLong(value(status, name).orElse("0"), 16);
     }
 
-    /** Whether the effective user is root. The effective UID is the second number of the "Uid:" line. */
+    /** The effective UID is the second number of the "Uid:" line. */
     private static boolean isRoot(List<String> status) {
         return value(status, "Uid:").orElse("").matches("\\d+\\s+0\\s.*");
     }

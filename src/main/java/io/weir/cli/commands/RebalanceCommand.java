@@ -77,7 +77,7 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** Runs the rebalance. After Ctrl-C, the node may finish one more step before it notices the disconnect. */
+    /** After Ctrl-C, the node may reset a few more connections before it notices that this client has gone. */
     private boolean follow(NodeClient node, String request) {
         Thread interrupted = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")
@@ -96,7 +96,7 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** Prints a progress report or the result. Returns whether the rebalance is still running. */
+    /** Returns whether the rebalance is still running. */
     private boolean printEvent(JsonNode event) {
         RebalanceView view = ViewReader.read(event, RebalanceView.class);
         resets = view.reset();

@@ -33,7 +33,6 @@ final class ReloadCommand extends PrintingCommand {
     @Mixin
     private final NodeOrPins node = new NodeOrPins();
 
-    /** Whether the reload was already requested, by the admin API or by a signal. If so, it is not retried. */
     private boolean reloadSent;
 
     @Override
@@ -42,8 +41,8 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, or else by SIGHUP, which needs no credentials. The CLI reads its API key and
-     * certificate from the file that the user has just edited, so they may be missing or still unknown to the node.
+     * Tries the admin API first, and falls back to SIGHUP, which needs no credentials. The credentials come from the
+     * file that the user has just edited, so the node may not accept them yet.
      */
     private List<Change> reload() {
         try {
@@ -98,7 +97,7 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** Warns if the -c file differs from the running configuration. That file only gives the node's address. */
+    /** The option -c only locates the node. The node always reloads its own file, which may surprise the user. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe can be read only once, and it was already read to get the node's address

@@ -76,7 +76,7 @@ final class RunCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Waits until the start has finished, because a half-started node cannot be stopped, and then stops the node. */
+    /** Waits for the start to finish first, because a half-started node cannot be stopped. */
     private static void stop(CompletableFuture<Daemon> started, Logger log, Settings.OnStop onStop) {
         try {
             started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();

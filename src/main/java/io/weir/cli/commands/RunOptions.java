@@ -73,7 +73,6 @@ final class RunOptions {
                 || Files.exists(DEFAULT_CONFIG);
     }
 
-    /** @throws CommandFailure if the options or the file are invalid, or the configuration cannot be run */
     RunRequest request(CommandServices services) {
         if (!interfaces.isEmpty()) {
             return request(fromFlags(services), Optional.empty(), List.of());

@@ -206,7 +206,7 @@ final class SetupCommand extends Subcommand {
         nextSteps.forEach(out()::println);
     }
 
-    /** Whether the files are written to /etc. If --etc names another directory, they may be for another host. */
+    /** Files outside /etc may be meant for another host. */
     private boolean isForThisHost() {
         return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** The base class of all commands. It holds the common options, the services, and the output streams. */
+/** The base class of all subcommands. */
 abstract class Subcommand implements Callable<Integer> {
 
     @ParentCommand
@@ -22,7 +22,6 @@ abstract class Subcommand implements Callable<Integer> {
     @Mixin
     final CommonOptions common = new CommonOptions();
 
-    /** The options that both the top-level {@code weir} command and its subcommands accept. */
     static final class CommonOptions {
 
         @Option(
@@ -49,12 +48,10 @@ abstract class Subcommand implements Callable<Integer> {
         return spec.commandLine().getErr();
     }
 
-    /** Prints a note to stderr, so that it does not mix with the result. */
     final void note(String line) {
         err().println("weir: " + line);
     }
 
-    /** Asks a yes-or-no question. If there is no terminal, fails with the message {@code withoutTerminal}. */
     final boolean isConfirmed(String question, String withoutTerminal) {
         while (true) {
             out().flush();

@@ -77,7 +77,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Fails with a hint if the user omitted the target's port, which is likely because "weir drain" allows that. */
+    /** Fails with a hint if the target lacks its port. Users may omit the port because "weir drain" needs none. */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

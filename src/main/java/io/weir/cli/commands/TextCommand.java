@@ -52,8 +52,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns the text of a backup: a revision's configuration and access lists. Control characters between tokens
-     * become spaces, because the CLI would print them as escapes, which are not valid EDN there.
+     * Returns the text of a backup: a revision's configuration and access lists. The CLI prints control characters as
+     * escapes, but EDN allows no escapes between tokens. So control characters between tokens become spaces.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -108,7 +108,7 @@ abstract class TextCommand extends NodeCommand {
         return true;
     }
 
-    /** Warns of each access list that a backup lacks. That is no error, as backups of earlier versions have none. */
+    /** A backup that lacks an access list only causes a warning, because earlier versions did not back up lists. */
     private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()

@@ -51,7 +51,6 @@ final class TopCommand extends NodeCommand {
     private boolean reversed;
     private Optional<String> backup = Optional.empty();
 
-    /** The latest counters, from which the next frame's rates are computed. */
     private TrafficCounters counters = TrafficCounters.NONE;
 
     @Override
@@ -76,7 +75,6 @@ final class TopCommand extends NodeCommand {
         }
     }
 
-    /** Also updates the note that the node is a VRRP backup. */
     private TrafficCounters readCounters(NodeClient node) {
         Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
         backup = NodeStatus.backupNote(node);
@@ -131,7 +129,7 @@ final class TopCommand extends NodeCommand {
         }
     }
 
-    /** Displays the frame and handles key presses until the next refresh is due. Returns false if the user quits. */
+    /** Returns false if the user quits. */
     private boolean showUntilNext(NodeClient node, TopFrame frame, String error, Terminal terminal)
             throws InterruptedException {
         long next = System.nanoTime() + interval().toNanos();

@@ -86,10 +86,11 @@ final class TraceCommand extends NodeCommand {
         }
     }
 
-    /** Handles one event, and returns whether to continue. */
+    /** Returns whether the trace should continue. */
     private boolean handle(JsonNode event) {
         try {
-            // Open the file only after the node has accepted, or we could truncate the file of a running trace.
+            // The node allows one trace at a time. Open the file only after the node has accepted this trace, or we
+            // could truncate the file of a running trace.
             if (pcap != null && file.isEmpty()) {
                 file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
             }

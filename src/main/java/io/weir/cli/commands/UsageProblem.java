@@ -25,7 +25,7 @@ final class UsageProblem {
         }
     }
 
-    /** Describes the error. An unknown option among the other errors takes precedence over a missing argument. */
+    /** Reports an unknown option in preference to a missing argument. */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         if (exception instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {

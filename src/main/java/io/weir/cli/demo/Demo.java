@@ -203,7 +203,6 @@ public final class Demo implements AutoCloseable {
         return client("download", vip, "--bytes=" + DOWNLOAD_BYTES, "--bytes-per-second=" + BYTES_PER_SECOND);
     }
 
-    /** Parses a download's progress line. Returns 0 for any other line, such as an error message. */
     private static int percent(String line) {
         return line.matches("[0-9]{1,3}") ? Integer.parseInt(line) : 0;
     }
@@ -228,7 +227,7 @@ public final class Demo implements AutoCloseable {
         out.println("✓ " + sentence);
     }
 
-    /** Handles Ctrl-C. The demo's thread must do the cleanup, because it could still be creating resources. */
+    /** Handles Ctrl-C. The main thread must clean up itself, because it could still be creating resources. */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {
             mainThread.interrupt();
@@ -263,7 +262,7 @@ public final class Demo implements AutoCloseable {
         new DemoProcess(DemoNetwork.BALANCER, List.of("detach", "--pin-path", PINS.toString())).finish();
     }
 
-    /** Removes the BPF pins of an earlier demo. They remain even after the demo's network namespace is deleted. */
+    /** BPF pins remain even after their network namespace is deleted. */
     private static void removePins() {
         if (!Files.exists(PINS)) {
             return;

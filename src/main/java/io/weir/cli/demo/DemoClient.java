@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The client of the demo. Each line of its output is {@code NAME COUNT}, or the progress of a download. */
 public final class DemoClient {
 
-    /** The number of parallel connections. It is small enough for a host with two cores. */
+    /** Small enough for a host with two cores. */
     private static final int PARALLEL = 8;
 
     private static final int TIMEOUT_MS = 5000;
@@ -141,7 +141,7 @@ public final class DemoClient {
         }
     }
 
-    /** Returns the name of the server that answered. With full NAT, the server must have seen the VIP as the source. */
+    /** Also verifies full NAT: the server must have seen the VIP as the source address. */
     private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();
@@ -151,7 +151,6 @@ public final class DemoClient {
         return parts[0];
     }
 
-    /** Connects, sends an HTTP request, and returns the body of the response. */
     private InputStream get(Socket socket, String path) throws IOException {
         socket.connect(server, TIMEOUT_MS);
         socket.setSoTimeout(TIMEOUT_MS);

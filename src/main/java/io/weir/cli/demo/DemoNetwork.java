@@ -41,12 +41,10 @@ final class DemoNetwork {
         }
     }
 
-    /** Whether the load balancer's kernel would route packets between other hosts. */
     static boolean forwards() {
         return run("ip", "-n", BALANCER, "netconf", "show", "dev", "eth0").contains(" forwarding on");
     }
 
-    /** Kills all processes in the demo's namespaces, including any left over from an earlier demo. */
     static void endProcesses() {
         for (String name : existing()) {
             List<ProcessHandle> processes = run("ip", "netns", "pids", name)
@@ -62,7 +60,6 @@ final class DemoNetwork {
         return existing().contains(BALANCER);
     }
 
-    /** Removes the demo's namespaces, with their links and BPF hooks. */
     static void remove() {
         existing().forEach(name -> run("ip", "netns", "del", name));
     }
@@ -83,7 +80,7 @@ final class DemoNetwork {
         address(namespace, v4 + "/24", v6 + "/64");
     }
 
-    /** Adds addresses without duplicate address detection, which would delay IPv6 by a second or two. */
+    /** "nodad" skips duplicate address detection, which would delay IPv6 by a second or two. */
     private static void address(String namespace, String v4, String v6) {
         run("ip", "-n", namespace, "addr", "add", v4, "dev", "eth0");
         run("ip", "-n", namespace, "addr", "add", v6, "dev", "eth0", "nodad");

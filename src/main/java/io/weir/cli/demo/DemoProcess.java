@@ -62,7 +62,6 @@ final class DemoProcess implements AutoCloseable {
         return output.getLast();
     }
 
-    /** Tests a condition periodically and after each line of output. Throws if the process ends or hangs first. */
     void awaitCondition(BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         while (!condition.getAsBoolean()) {
@@ -84,7 +83,6 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Closes the process's input, waits for a successful exit, and returns the output. */
     List<String> finish() {
         try {
             process.getOutputStream().close();
@@ -106,7 +104,6 @@ final class DemoProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** Stops the process with SIGTERM, and with SIGKILL if it does not react. */
     @Override
     public void close() {
         process.destroy();

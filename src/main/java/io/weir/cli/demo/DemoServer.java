@@ -26,7 +26,6 @@ import picocli.CommandLine.Option;
 @Command(name = "demo-server", hidden = true)
 public final class DemoServer implements Callable<Integer> {
 
-    /** Printed when both sockets are open. */
     static final String READY = "ready";
 
     @Option(names = "--name", required = true)
@@ -82,7 +81,7 @@ public final class DemoServer implements Callable<Integer> {
         }
     }
 
-    /** Returns the request's path. Reads all headers, because closing a socket with unread data sends an RST. */
+    /** Reads all headers too, because closing a socket with unread data sends an RST. */
     private static String requestPath(BufferedReader request) throws IOException {
         String first = request.readLine();
         String line = first;

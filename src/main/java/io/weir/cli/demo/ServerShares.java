@@ -20,7 +20,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
      */
     static final double LIMIT = 20;
 
-    /** Reads lines of {@code NAME COUNT}. Counts with the same name are added. */
     static ServerShares parse(List<String> lines, Map<String, Integer> weights) {
         Map<String, Integer> counts = new TreeMap<>();
         weights.keySet().forEach(name -> counts.put(name, 0));
@@ -42,7 +41,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return counts.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** Pearson's chi-squared statistic: the sum of (observed - expected)² / expected. */
     double statistic() {
         double sum = 0;
         for (Map.Entry<String, Integer> weight : weights.entrySet()) {
@@ -56,7 +54,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return total() > 0 && statistic() < LIMIT;
     }
 
-    /** Formats each server's share of the connections in percent, ordered by server name. */
     String shares() {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(counts)

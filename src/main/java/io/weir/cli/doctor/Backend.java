@@ -64,7 +64,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Reports an unresolved MAC address. Send the backend a packet first, so that the kernel tries to resolve it. */
+    /** The caller must first send the backend a packet, so that the kernel tries to resolve its MAC address. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -30,7 +30,6 @@ import java.util.stream.Collectors;
 /** Checks the pinned data path: its interfaces, their drivers and its drop counters. */
 public final class DataPathChecks {
 
-    /** Advice for each drop reason that the operator can fix on this host. */
     private static final Map<Reason, String> REMEDIES = Map.of(
             Reason.TABLE_FULL, "raise :max-connections",
             Reason.NO_ROOM, "raise :max-connections",
@@ -60,7 +59,6 @@ public final class DataPathChecks {
         }
     }
 
-    /** Reports listeners and routes that have no usable target, for example because all targets are drained. */
     static List<Finding> unserved(Image image) {
         Set<Integer> served =
                 image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());
@@ -119,7 +117,7 @@ public final class DataPathChecks {
                         : ""));
     }
 
-    /** @param flows the flow table's usage and capacity in entries; each connection takes two entries */
+    /** Each connection takes two entries of the flow table. */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(

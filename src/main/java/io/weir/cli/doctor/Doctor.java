@@ -42,7 +42,6 @@ public final class Doctor {
         this.isPrivileged = isPrivileged;
     }
 
-    /** @param load reads the configuration file, and throws if it is invalid */
     public List<Finding> examine(Path file, Supplier<Configuration> load) {
         check("the kernel", () -> kernel.features(KernelRequirements.ofThisHost()));
         if (!isPrivileged) {
@@ -53,7 +52,7 @@ public final class Doctor {
         return findings.stream().distinct().toList();
     }
 
-    /** Checks the firewall, SELinux and scripts for the files of {@code weir setup}. Never throws. */
+    /** Warns of host settings that would break the configuration that {@code weir setup} wrote. Never throws. */
     public static List<String> afterSetup(Path etc, CommandServices services) {
         return HostObstacles.describe(() -> {
             Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();
@@ -78,7 +77,6 @@ public final class Doctor {
         });
     }
 
-    /** Runs a check. If it throws, adds a warning, so that the remaining checks still run. */
     private void attempt(String what, Runnable part) {
         try {
             part.run();
@@ -171,7 +169,6 @@ public final class Doctor {
         }
     }
 
-    /** Returns the PID of the Weir process that uses this configuration's BPF pin path, if one is running. */
     private Optional<Long> node(Desired desired) {
         return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
     }

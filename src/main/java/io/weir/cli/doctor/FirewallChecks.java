@@ -29,7 +29,7 @@ final class FirewallChecks {
                 .toList();
     }
 
-    /** Reports firewall rules that block VRRP adverts. A VRRP instance uses the IP version of its first VIP. */
+    /** A VRRP instance sends its adverts in the IP version of its first VIP. */
     List<Finding> adverts(KeepalivedFile file) {
         List<Finding> findings = new ArrayList<>();
         file.interfaces()
@@ -41,7 +41,7 @@ final class FirewallChecks {
         return findings;
     }
 
-    /** Reports firewall rules that block BFD. Assumes that the routers are attached to the listeners' interfaces. */
+    /** Assumes that the BFD routers are attached to the listeners' interfaces. */
     List<Finding> bfd(Desired desired) {
         return HostListeners.interfaces(desired).stream()
                 .flatMap(name -> Stream.of(Family.values()).flatMap(family -> obstacles.ofBfd(name, family).stream()))

@@ -38,7 +38,6 @@ public final class HostRequirements {
 
     private HostRequirements() {}
 
-    /** Returns one line for each requirement that this host does not meet, and for each unreadable file. */
     public static List<String> missing(Desired desired) {
         return Finding.texts(examine(desired, true));
     }
@@ -101,7 +100,6 @@ public final class HostRequirements {
         }
     }
 
-    /** Checks that the pin path is in a BPF file system, and that this host has the bind addresses. */
     private static List<String> unusableLocations(Settings settings) {
         List<String> missing = new ArrayList<>();
         if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
@@ -131,7 +129,7 @@ public final class HostRequirements {
         return refused;
     }
 
-    /** Reports unsafe file locations. Weir refuses to write a file if other users could replace it. */
+    /** Weir refuses to write a file if other users could replace it. */
     private static List<String> replaceable(Settings settings) {
         List<String> found = new ArrayList<>();
         Stream.concat(Stream.of(settings.pinPath()), ServiceChecks.writtenFiles(settings.control(), _ -> true))

@@ -34,7 +34,7 @@ record KeepalivedHostChecks(Path root) {
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Reports Weir scripts that keepalived.conf names but that do not exist. Only Weir's packages install them. */
+    /** Only Weir's packages install the scripts for keepalived, so other installations may lack them. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())
@@ -63,14 +63,14 @@ record KeepalivedHostChecks(Path root) {
         return findings;
     }
 
-    /** Whether Weir's SELinux module is installed in any policy, at semodule(8)'s default priority of 400. */
+    /** The directory 400 holds the modules with the default priority of semodule(8). */
     private boolean hasModule() {
         return Optional.ofNullable(root.resolve("var/lib/selinux").toFile().listFiles()).stream()
                 .flatMap(Stream::of)
                 .anyMatch(policy -> new File(policy, "active/modules/400/" + MODULE).exists());
     }
 
-    /** Warns if arping or perl is missing, as on minimal systems. {@code weir-vips} needs them to announce VIPs. */
+    /** The script {@code weir-vips} announces VIPs with arping and perl, which minimal systems lack. */
     List<Finding> announcementTools(KeepalivedFile file, Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> file.followsWeir())

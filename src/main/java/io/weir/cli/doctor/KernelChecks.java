@@ -49,7 +49,6 @@ public record KernelChecks(Path root) {
                         + "traffic does not depend on it: timedatectl set-ntp true");
     }
 
-    /** @param node the process id of the running node, if any */
     public List<Finding> limits(Optional<Long> node) {
         List<Finding> findings = new ArrayList<>();
         neighbours("ipv4", "arp_cache").ifPresent(findings::add);
@@ -62,7 +61,6 @@ public record KernelChecks(Path root) {
         return findings;
     }
 
-    /** @param what the plural noun for the limited resource, as it appears in the message */
     static Finding limit(String what, long used, long max, String remedy) {
         String text = used + " of " + max + " " + what + (used == 1 ? " is" : " are") + " in use";
         return 100 * used >= WARNING_PERCENT * max ? warning(text + ": " + remedy) : good(text);
@@ -92,7 +90,7 @@ public record KernelChecks(Path root) {
                         .map(max -> limit("open files of weir", open.length, max, remedy)));
     }
 
-    /** Reads a number from a kernel file. Returns empty if this kernel or network namespace lacks the file. */
+    /** Returns empty if this kernel or network namespace lacks the file. */
     private Optional<Long> number(String file, String pattern, int radix) {
         Matcher number = Pattern.compile(pattern).matcher(content(file));
         return number.find() ? Optional.of(Long.parseLong(number.group(1), radix)) : Optional.empty();

@@ -43,7 +43,6 @@ record NetworkManagerChecks(
                         + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + Cidr.of(vip)));
     }
 
-    /** Returns the UUID of the interface's active profile; empty if NetworkManager does not manage the interface. */
     private Optional<String> profile(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> lines("run/NetworkManager/devices/" + index))

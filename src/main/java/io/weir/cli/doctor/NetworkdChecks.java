@@ -31,7 +31,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /** Warns if a restart may remove the address. If keepalived adds the address, networkd must not add it too. */
+    /** Never advises Address= for an address of keepalived, because only the VRRP master may have that address. */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String remedy = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
         return networkFile(interfaceName)
@@ -41,7 +41,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
-    /** Returns the interface's .network file, or empty if systemd-networkd does not manage the interface. */
+    /** Returns empty if systemd-networkd does not manage the interface. */
     public Optional<Path> networkFile(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))

@@ -77,7 +77,7 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /** Lists the host settings that block traffic. Empty after a clean stop, which removes the saved configuration. */
+    /** Needs the configuration that the node has saved. A node deletes that file when it stops cleanly. */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
@@ -109,7 +109,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Merges the BPF map's adjacent blocks of ports into ranges. Each range gets the key of its first block. */
+    /** The BPF map stores a port range as several blocks. This method joins them under the first block's key. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

@@ -25,7 +25,7 @@ final class Sandbox {
     private final ServiceChecks.Commands commands;
     private final String user;
 
-    /** Whether access can be tested as the service's user, which requires root. */
+    /** Only root can switch to the service's user to test its access. */
     private final boolean canSwitchUser;
 
     /** @param properties looks up a property of the unit, including the operator's drop-ins */
@@ -64,7 +64,6 @@ final class Sandbox {
                 .or(() -> denied(OwnFiles.nearestExisting(file)));
     }
 
-    /** Returns an error message if the path exists and the service's user may not write to it. */
     Optional<String> denied(Path path) {
         return Optional.of("the service's user " + user + " may not write to " + path
                         + ": make that user its owner, or choose another path")
@@ -89,7 +88,7 @@ final class Sandbox {
                 .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
     }
 
-    /** The ids of the users that listen on a TCP port (proc_net(5)). */
+    /** See proc_net(5) for the columns. */
     private static List<String> listeners(int port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port);
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")

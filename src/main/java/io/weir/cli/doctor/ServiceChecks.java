@@ -43,13 +43,11 @@ public final class ServiceChecks {
         this.commands = commands;
     }
 
-    /** Whether the systemd service's command line names this configuration file. */
     public boolean runs(Path file) {
         return List.of(property("weir", "ExecStart").split(" "))
                 .contains(file.toAbsolutePath().normalize().toString());
     }
 
-    /** Returns one line for each restriction that keeps the service from starting with this configuration file. */
     public List<String> startupErrors(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
         Optional<String> unreadable = sandbox.unreadable(file.toAbsolutePath().normalize());
@@ -68,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists the files and ports that the service cannot use, fatal or not. Empty if the service is not installed. */
+    /** Lists the files and ports that the service cannot use, even those that would not prevent its start. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -84,7 +82,6 @@ public final class ServiceChecks {
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The files that a node writes. Includes keepalived's notify FIFO only if {@code fifoFilter} accepts it. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);
@@ -96,7 +93,6 @@ public final class ServiceChecks {
         return new Sandbox(name -> property("weir", name), commands);
     }
 
-    /** Checks the systemd service. Returns no findings unless the service uses this configuration file. */
     public List<Finding> examine(Path file, Settings settings) {
         if (!runs(file)) {
             return List.of();
@@ -125,7 +121,6 @@ public final class ServiceChecks {
                 : Optional.empty();
     }
 
-    /** The keys and certificates that a node reads. */
     static Stream<Path> keyFiles(ControlPlane control) {
         List<Path> files = new ArrayList<>();
         AdminApi admin = control.adminApi();

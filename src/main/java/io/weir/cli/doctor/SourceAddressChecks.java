@@ -44,7 +44,6 @@ final class SourceAddressChecks {
                 .toList();
     }
 
-    /** Tests the source addresses of all proxies that use this backend, and reports the first blocked address. */
     Optional<Finding> examine(Endpoint endpoint) {
         Set<List<Object>> tested = new HashSet<>();
         for (Backend backend : backends) {

@@ -60,7 +60,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // With a notify FIFO, keepalived() checks that systemd-networkd will not remove the VIP.
+                // If a notify FIFO is configured, the method keepalived() runs this check instead.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -79,7 +79,6 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /** Checks that the VIPs are announced to routers by BGP. */
     public List<Finding> announcements() {
         List<Cidr> sources = SourcePrefixes.of(desired);
         List<Cidr> prefixes = new Announcements(desired.settings().pinPath()).prefixes();
@@ -123,7 +122,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** Returns the VIPs for which no host answers ARP or NDP. The check is skipped if Weir is not running. */
+    /** Returns the VIPs for which no host answers ARP or NDP. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();
@@ -214,7 +213,6 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return addresses.stream().anyMatch(held -> held.isNeighbour(vip));
     }
 
-    /** Finds inconsistencies between the configuration, keepalived's file, the VRRP roles and the host's addresses. */
     List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {

@@ -33,7 +33,6 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    /** Whether this node uses VRRP, and either lacks the proxy's VIP or is the master of no instance. */
     boolean standsBy(Proxy proxy, List<Held> addresses) {
         Optional<IpAddress> vip = proxy.listen().address();
         boolean lacksVip =

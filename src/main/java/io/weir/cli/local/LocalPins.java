@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // If a node is running, taking the lock fails with an error that tells the operator to stop the node. But
-            // the operator should move the VIPs away first. So check for VIPs before taking the lock.
+            // Check for VIPs before taking the lock. If a node is running, the lock's error says to stop the node, but
+            // the operator must move the VIPs away first.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

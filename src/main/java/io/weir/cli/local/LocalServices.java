@@ -115,13 +115,13 @@ public final class LocalServices implements CommandServices {
         }
     }
 
-    /** Like {@link #check}, but returns an oversized configuration with an error, so that other checks still run. */
+    /** Like {@link #check}, but does not throw if the configuration is too large. The doctor can then continue. */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> nextStart(file));
         return TrialPlan.shortage(read.desired()).map(read::withShortage).orElseGet(() -> withHostNameWarnings(read));
     }
 
-    /** Returns what a node with this file would serve after its next start. Throws if its revision is unusable. */
+    /** Returns the configuration that the node would run after its next start, which may be a stored revision. */
     private Configuration nextStart(Path file) {
         Configuration own = load(file);
         Desired desired = own.desired();
@@ -269,7 +269,7 @@ public final class LocalServices implements CommandServices {
         });
     }
 
-    /** Starts the node. If host names do not resolve, the error gives their line numbers in the configuration file. */
+    /** Adds the configuration file's line numbers to errors about unresolved host names. */
     private static Node startNode(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());

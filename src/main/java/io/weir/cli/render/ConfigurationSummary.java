@@ -41,7 +41,6 @@ public final class ConfigurationSummary {
                 };
     }
 
-    /** Warns about wildcard listeners if IP forwarding is on, because they would also capture routed traffic. */
     public static List<String> warnings(Desired desired) {
         boolean forwards = FORWARDING.stream().anyMatch(ConfigurationSummary::isOn);
         return desired.proxies().stream()

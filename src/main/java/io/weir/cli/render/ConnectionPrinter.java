@@ -60,7 +60,7 @@ public final class ConnectionPrinter {
             this.width = heading.length();
         }
 
-        /** Returns a row's cell without control characters, and widens the column to fit it. */
+        /** Also widens the column to fit the text. */
         String textOf(ConnectionView row) {
             String value = cell.apply(row);
             if (!value.equals(lastCell)) { // most cells repeat the cell above them
@@ -102,7 +102,7 @@ public final class ConnectionPrinter {
         return json;
     }
 
-    /** Prints a page of connections. Returns false if the output is closed. */
+    /** Returns false if the output is closed. */
     public boolean print(List<ConnectionView> rows) {
         if (json) {
             return printJson(rows);
@@ -112,7 +112,7 @@ public final class ConnectionPrinter {
         return !out.checkError();
     }
 
-    /** Prints connections as JSON, including a newer node's unknown fields. Returns false if the output is closed. */
+    /** Returns false if the output is closed. */
     public boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
         rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
@@ -149,7 +149,7 @@ public final class ConnectionPrinter {
         return lines;
     }
 
-    /** Prints table rows by copying their cells into an array of spaces, which is much faster than joining strings. */
+    /** Copies the cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
         int width = Arrays.stream(shown).mapToInt(column -> column.width + GAP).sum();
         char[] blank = " ".repeat(width).toCharArray();

@@ -29,7 +29,6 @@ public final class DrainRows {
         }
     }
 
-    /** Describes the highest connection count of these drains, and names the peers that are still counting. */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
@@ -40,7 +39,6 @@ public final class DrainRows {
         return remaining == 0 ? "the remaining connections are being counted" : remaining + " left";
     }
 
-    /** The names of the peers that have not counted their connections yet; empty if all have. */
     private static String uncounted(List<DrainView> drains) {
         Set<String> peers = new TreeSet<>();
         for (DrainView drain : drains) {

@@ -29,7 +29,6 @@ public record ManualPages(CommandLine program) {
         /usr/share/weir  Alert rules for Prometheus, and a dashboard for Grafana.
         """;
 
-    /** The pages by their names, as in {@code weir-status}. */
     public Map<String, String> pages() {
         Map<String, String> pages = new TreeMap<>();
         pages.put("weir", page("weir", program));
@@ -104,13 +103,12 @@ public record ManualPages(CommandLine program) {
         return command.getHelp().synopsis(0).replaceAll("\\s+", " ").strip();
     }
 
-    /** Returns the first paragraph of a command's description, on one line. */
     public static String summary(CommandSpec spec) {
         String description = String.join("\n", spec.usageMessage().description());
         return description.split("\n\n")[0].replace('\n', ' ').strip();
     }
 
-    /** Formats paragraphs that are separated by empty lines. Indented lines, such as examples, keep their layout. */
+    /** Indented lines, such as examples, keep their layout: roff does not reflow text between .nf and .fi. */
     private static String paragraphs(String... lines) {
         StringBuilder page = new StringBuilder();
         boolean isIndented = false;

@@ -41,7 +41,6 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         return ViewReader.parseList(parser, DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED);
     }
 
-    /** Returns a note if the node uses VRRP but is not a master. The note explains why the node has no traffic. */
     public static Optional<String> backupNote(NodeClient node) {
         try {
             List<VipView> vips = node.get("status", StatusView.class).vips();
@@ -81,7 +80,6 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         return json;
     }
 
-    /** Prints problems first, then the targets, then details. Attached interfaces are listed only if verbose. */
     public void print(PrintWriter out, boolean verbose) {
         out.println("weir " + node.version() + " at " + url + ", up " + TextFormat.duration(node.uptimeMs()));
         boolean reloadFailed =
@@ -120,7 +118,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Warn if this node has no live peers. If they were all shut down cleanly, no other warning would show that.
+        // Peers that shut down cleanly cause no other warning.
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");

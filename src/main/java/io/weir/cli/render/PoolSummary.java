@@ -22,7 +22,6 @@ final class PoolSummary {
 
     private PoolSummary() {}
 
-    /** Sends the request without waiting. The supplier waits for the result. */
     static Supplier<PoolsView> request(NodeClient node) {
         Supplier<PoolsView> pools = node.getAsync("pools", PoolsView.class);
         return () -> {

@@ -13,7 +13,6 @@ final class PoolTables {
     private final String[] headings;
     private final StringBuilder text = new StringBuilder();
 
-    /** @param headings the headings of the columns after the target */
     PoolTables(List<String> headings) {
         this.headings = Stream.concat(Stream.of("  TARGET"), headings.stream()).toArray(String[]::new);
     }
@@ -30,7 +29,7 @@ final class PoolTables {
         return foundIn.isPresent() && !foundIn.get().equals(targetId) ? label + " from " + foundIn.get() : label;
     }
 
-    /** Adds a pool's table, unless it is empty. A row starts with the {@link #label}, and its last cell is wrapped. */
+    /** @param cells returns a target's row, which must start with its {@link #label} */
     <T> void add(String title, List<T> targets, Function<T, Object[]> cells) {
         if (targets.isEmpty()) {
             return;

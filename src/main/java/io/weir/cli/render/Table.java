@@ -12,13 +12,12 @@ import java.util.regex.Pattern;
 /** A table of text. Each column is as wide as its longest cell, and numbers are aligned to the right. */
 public final class Table {
 
-    /** The maximum line length. It is the usual width of a terminal, and also suits log files. */
+    /** The usual width of a terminal. */
     public static final int WIDTH = 80;
 
-    /** The minimum width of a wrapped column. With less, each line would hold only one word. */
+    /** In a narrower column, each wrapped line would hold only one word. */
     private static final int MIN_TEXT_WIDTH = 24;
 
-    /** The number of spaces between two columns. */
     private static final int GAP = 2;
 
     private static final Pattern UNIT = Pattern.compile(" ?[kMGT]");
@@ -42,7 +41,6 @@ public final class Table {
         return this;
     }
 
-    /** Prints an empty line and the wrapped table, or nothing if the table has no rows. */
     public void printSection(PrintWriter out) {
         if (rows.size() > 1) {
             out.println();
@@ -54,7 +52,6 @@ public final class Table {
         out.println(String.join("\n", lines())); // one println for all lines, to save system calls
     }
 
-    /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
     public void printWrapped(PrintWriter out) {
         out.println(String.join("\n", wrappedLines()));
     }
@@ -83,7 +80,6 @@ public final class Table {
         return wrapped.lines();
     }
 
-    /** Wraps text at spaces. A word that is longer than a line is not split. */
     private static List<String> wrap(String text, int width) {
         List<String> lines = new ArrayList<>();
         StringBuilder line = new StringBuilder();
@@ -128,7 +124,7 @@ public final class Table {
         return width;
     }
 
-    /** Whether all cells are numbers. Empty cells and dashes stand for missing numbers. */
+    /** Empty cells and dashes stand for missing numbers. */
     private boolean isNumeric(int column) {
         boolean hasNumber = false;
         for (String[] row : rows.subList(1, rows.size())) {

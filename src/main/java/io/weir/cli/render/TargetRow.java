@@ -23,7 +23,7 @@ import java.util.function.Function;
 /** One target of a proxy or route, with its health. */
 public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health) {
 
-    /** Identifies a target's counters. A record's generated equals and hashCode would be slow on their first call. */
+    /** equals and hashCode are written out, because a record's generated methods are slow on their first call. */
     record Key(String proxyName, String targetId) {
         @Override
         public boolean equals(Object other) {
@@ -63,7 +63,6 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return rows;
     }
 
-    /** Flattens the health response into rows, and adds each target's counters from {@code GET traffic}. */
     static JsonNode json(JsonNode health, RawTraffic traffic) {
         Map<Key, RawCounters> counters = new HashMap<>();
         traffic.targets().forEach(row -> counters.put(row.key(), row));
@@ -93,7 +92,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return rows;
     }
 
-    /** Prints a table for each pool. {@code headings} and {@code cells} give the columns after the target. */
+    /** {@code headings} and {@code cells} describe the columns that follow the TARGET column. */
     public static void print(
             List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetHealthView, List<?>> cells) {
         PoolTables tables = new PoolTables(headings);

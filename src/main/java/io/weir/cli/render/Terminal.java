@@ -46,7 +46,6 @@ public final class Terminal implements AutoCloseable {
 
     public record Size(int columns, int rows) {}
 
-    /** Opens the terminal. Returns empty if stdin or stdout is not a terminal, or if TERM is unset or "dumb". */
     public static Optional<Terminal> open() {
         Console console = System.console();
         String kind = System.getenv("TERM");
@@ -78,7 +77,7 @@ public final class Terminal implements AutoCloseable {
         return isKnown ? new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])) : DEFAULT_SIZE;
     }
 
-    /** Redraws the screen. The lines must fit the current window size. */
+    /** The lines must fit the current window size. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(TOP_LEFT);
         // Erase each line before writing it. Erasing afterwards would remove the last character of a full-width line.

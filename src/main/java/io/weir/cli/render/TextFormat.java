@@ -47,7 +47,7 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** Returns a constant's name in the admin API, or "?" for null, which stands for a newer node's unknown value. */
+    /** Returns a constant's name in the admin API. Null means that a newer node has sent an unknown constant. */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

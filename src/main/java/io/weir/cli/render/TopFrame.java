@@ -18,7 +18,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     /** The lines of a page besides the target rows: 3 header lines, the table heading, and the line "and N more". */
     private static final int OTHER_LINES = 5;
 
-    /** Computes the rates between two readings. A target gets one row per proxy, even if several routes use it. */
+    /** A target gets one row per proxy, even if several routes use it. */
     public static TopFrame between(List<TargetRow> targets, TrafficCounters before, TrafficCounters now) {
         double seconds = Math.max(1, now.nanos() - before.nanos()) / 1e9;
         Map<TargetRow.Key, TopRow> rows = LinkedHashMap.newLinkedHashMap(targets.size());
@@ -39,7 +39,6 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         return new TopFrame(targets.stream().sorted(comparator).toList(), failedWithoutTargetPerSec);
     }
 
-    /** Formats the page to fit {@code width} columns and {@code height} lines, with {@code head} as the first line. */
     public List<String> lines(String head, TopRow.Order order, boolean reversed, int width, int height) {
         List<TopRow> sorted = sorted(order, reversed).targets;
         int shown = Math.min(sorted.size(), Math.max(1, height - OTHER_LINES));

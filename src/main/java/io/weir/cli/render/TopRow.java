@@ -60,7 +60,7 @@ public record TopRow(
                 rate(from.bytesToClient(), to.bytesToClient(), seconds));
     }
 
-    /** The per-second rate of a counter. If the counter has decreased, assumes that it restarted from 0. */
+    /** Assumes that a counter has restarted from 0 if it has decreased. */
     static double rate(long before, long now, double seconds) {
         return (now < before ? now : now - before) / seconds;
     }

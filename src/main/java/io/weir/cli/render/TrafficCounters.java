@@ -57,7 +57,6 @@ public record TrafficCounters(long nanos, List<FailureView> failures, Map<Target
         return targets.getOrDefault(target, Counters.ZERO);
     }
 
-    /** For each proxy, the number of connections that failed before a target was chosen. */
     Map<String, Long> failedWithoutTarget() {
         return failures.stream()
                 .filter(row -> row.targetId().isEmpty())

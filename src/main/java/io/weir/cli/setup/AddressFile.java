@@ -23,7 +23,7 @@ final class AddressFile {
         return etc.resolve("weir/addresses");
     }
 
-    /** Returns each address as {@code ADDRESS/BITS dev INTERFACE}; none if the file does not exist. */
+    /** Returns each address as {@code ADDRESS/BITS dev INTERFACE}. */
     static List<String> read(Path file) {
         return Optional.of(file).filter(Files::exists).flatMap(SetupHost::readLines).orElse(List.of()).stream()
                 .map(LINE::matcher)
@@ -32,7 +32,7 @@ final class AddressFile {
                 .toList();
     }
 
-    /** Formats the file. IPv6 VIPs get preferred_lft 0, so that the host does not use them as source addresses. */
+    /** IPv6 VIPs get preferred_lft 0, so that the host does not use them as source addresses. */
     static String text(List<String> addresses) {
         return "# Written by `weir setup`. weir.service runs these lines with `ip -batch` before each start.\n"
                 + addresses.stream()

@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Plans to empty the interface drop-ins of an earlier setup, so that networkd forgets their addresses. */
+    /** The drop-ins of an earlier setup start out empty, so that networkd forgets the addresses in them. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -55,7 +55,7 @@ final class NetworkdDropIns {
                     .filter(i -> INTERFACE_KEYWORDS.contains(words.get(i - 1)))
                     .forEach(i -> interfaces.add(words.get(i)));
         }
-        // With KeepConfiguration=static, systemd 252 removes IPv6 VIPs, which keepalived marks as deprecated.
+        // KeepConfiguration=static is not enough: systemd 252 would remove IPv6 VIPs, as they are marked deprecated.
         interfaces.forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
@@ -69,7 +69,7 @@ final class NetworkdDropIns {
         }
     }
 
-    /** Stops networkd from removing the kernel routes that Weir adds to tell BIRD which VIPs to announce. */
+    /** Weir adds kernel routes to tell BIRD which VIPs to announce. By default, networkd would remove them. */
     void keepRoutes() {
         if (Files.exists(networkd.root().resolve("run/systemd/netif/state"))) {
             files.put(etc.resolve("systemd/networkd.conf.d/" + NAME), HEADER + "[Network]\nManageForeignRoutes=no\n");
@@ -92,7 +92,7 @@ final class NetworkdDropIns {
         return file.endsWith(NAME);
     }
 
-    /** Makes a drop-in and its directory world-readable despite the umask, because networkd does not run as root. */
+    /** Overrides the umask, because networkd does not run as root and must read the file. */
     static void makeReadable(Path file) throws IOException {
         Files.setPosixFilePermissions(file.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));

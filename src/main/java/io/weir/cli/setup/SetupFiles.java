@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files that {@code weir setup} creates. This class compares them with the existing files, and writes them. */
+/** The files that {@code weir setup} creates or replaces. */
 public final class SetupFiles {
 
     private static final int KEY_BYTES = 32;
@@ -42,7 +42,6 @@ public final class SetupFiles {
 
     private record Draft(Path path, String text) {
 
-        /** The path for the backup of the existing file; empty if there is no such file. */
         Optional<Path> futureCopy() {
             return Optional.of(path).filter(Files::exists).map(SetupHost::copyPath);
         }
@@ -78,7 +77,6 @@ public final class SetupFiles {
         drafts.add(new Draft(etc.resolve("weir/weir.edn"), configuration));
     }
 
-    /** Adds the files for keepalived, BIRD and the host's addresses. */
     public void add(Setup setup) {
         setup.keepalived().ifPresent(this::addKeepalived);
         setup.bird().ifPresent(text -> {
@@ -98,7 +96,7 @@ public final class SetupFiles {
         dropIns.keepAddressesOf(text);
     }
 
-    /** Plans to create a keyring, or to let the service read the existing one, which root may have copied here. */
+    /** Plans a new keyring if there is none. If root has copied one here, the service may still need read access. */
     public void addKeyring(String serviceGroup) {
         needsKey = !Files.exists(keyring);
         try {
@@ -126,7 +124,6 @@ public final class SetupFiles {
         return "  scp -p " + etc.resolve("weir/keyring") + " root@" + peer.beforePort() + ":/etc/weir/";
     }
 
-    /** Validates the new configuration as {@code weir check} does, and throws {@link CommandFailure} on errors. */
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
         try {
@@ -156,7 +153,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Reports source addresses that belong to a backend. The VRRP master's ARP would make that backend unreachable. */
+    /** A backend's address must not be a source address, or the VRRP master would answer ARP in its place. */
     private Stream<String> sourcesOfBackends(Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> servesImportedFile())
@@ -217,12 +214,10 @@ public final class SetupFiles {
         return all.stream().filter(Draft::isChanged);
     }
 
-    /** Returns one line for each file that changes. */
     public List<String> summary() {
         return withKeyring("write ", changed().map(Draft::summary));
     }
 
-    /** Returns the changes to the files, in the format of {@code diff -u}. */
     public List<String> difference() {
         return withKeyring("+++ ", changed().flatMap(draft -> difference(draft).stream()));
     }
@@ -263,7 +258,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Writes the files, and returns a one-line message for each. */
+    /** Returns a one-line message for each written file. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
         SetupRecord record = new SetupRecord(etc, services);

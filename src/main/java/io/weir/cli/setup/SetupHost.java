@@ -112,7 +112,6 @@ public final class SetupHost implements Network {
         return Reachability.of(endpoint).isEmpty();
     }
 
-    /** Writes a configuration file, and keeps a backup of the previous one beside it. */
     public static void writeShared(Path file, String text) {
         writeOrFail(file, () -> {
             Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
@@ -130,25 +129,24 @@ public final class SetupHost implements Network {
         });
     }
 
-    /** Returns BIRD's configuration file. The RHEL family has it directly in /etc, and Debian in /etc/bird. */
+    /** The RHEL family keeps bird.conf directly in /etc, and Debian in /etc/bird. */
     static Path birdFile(Path etc) {
         boolean isInEtc = Files.exists(etc.resolve("bird.conf")) && !Files.exists(etc.resolve("bird/bird.conf"));
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Debian's /etc/bird belongs to the user bird. It is the only directory of another user that Weir writes to. */
+    /** Weir normally refuses to write into another user's directory, but on Debian the user bird owns /etc/bird. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
                 && Files.getOwner(directory).getName().equals("bird");
     }
 
-    /** Writes a file without backing up its previous content. */
     public static void writeRecord(Path file, String text) {
         writeOrFail(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
     }
 
-    /** Runs a command and waits for it. Returns the command and its output if it fails. */
+    /** Returns an error message, or empty on success. */
     public static Optional<String> run(List<String> command) {
         String name = String.join(" ", command);
         try {
@@ -168,7 +166,7 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /** Backs up a file without overwriting older backups. The file may hold a password, so owner and mode are kept. */
+    /** The backup keeps the file's owner and mode, because the file may hold a password. */
     private static void keepCopy(Path file) throws IOException {
         Path copy = copyPath(file);
         if (!Files.exists(copy)) {
@@ -197,7 +195,6 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Writes a file that only root and the service may read. If the content changes, backs up the old file. */
     public static void writeSecret(Path file, String text) {
         writeOrFail(file, () -> {
             if (Files.exists(file) && !Files.readString(file).equals(text)) {
@@ -218,7 +215,6 @@ public final class SetupHost implements Network {
         return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);
     }
 
-    /** Reads a file that setup wrote. Returns empty if it does not exist. */
     static Optional<List<String>> readLines(Path file) {
         try {
             return Optional.of(Files.readAllLines(file));

@@ -145,7 +145,6 @@ public final class SetupQuestions {
     /** The error message for an invalid setup. {@code parts} lists the user's answers that may have caused it. */
     private record Refusal(List<String> lines, List<Part> parts) {}
 
-    /** Reports invalid options before the first prompt. */
     private void askForMissingOptions() {
         for (Part part : Part.values()) {
             error(part, words(part)).ifPresent(error -> {
@@ -164,7 +163,7 @@ public final class SetupQuestions {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /** An answer can be corrected after an error. In an interactive setup, so can the detected interface. */
+    /** The user may correct any earlier answer. A user who was prompted may also correct the detected interface. */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
@@ -174,7 +173,6 @@ public final class SetupQuestions {
                 .getOrDefault(part, Question.of(part).defaults());
     }
 
-    /** Prompts for one value. An empty answer keeps the current value. */
     private void ask(Part part) {
         Question question = Question.of(part);
         List<String> before = words(part);
@@ -198,7 +196,6 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for EOF on stdin. Before the first answer, the error names the missing option. */
     private CommandFailure unanswered(Question question) {
         String missing = question.defaults().isEmpty() ? question.option() : "--target";
         String hint = missing.equals("--gateway") ? "; with --mode full-nat a pair needs none" : "";
@@ -245,7 +242,7 @@ public final class SetupQuestions {
         return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
     }
 
-    /** Parses an address. Gives a specific error if it has a prefix length, as when pasted from {@code ip address}. */
+    /** A prefix length gets its own error message, because users paste addresses from {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

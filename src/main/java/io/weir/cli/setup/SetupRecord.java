@@ -40,7 +40,6 @@ final class SetupRecord {
     private final Map<Path, Optional<Path>> copies = new LinkedHashMap<>();
     private Optional<String> program = Optional.empty();
 
-    /** Reads the record. Throws {@link CommandFailure} if the file exists and cannot be read. */
     SetupRecord(Path etc, CommandServices services) {
         this.etc = etc;
         this.services = services;
@@ -80,7 +79,7 @@ final class SetupRecord {
         return new LinkedHashMap<>(copies);
     }
 
-    /** Returns the name of the load balancer program, such as haproxy, that {@code weir setup} has replaced. */
+    /** The load balancer that Weir has replaced, such as haproxy. */
     Optional<String> program() {
         return program;
     }

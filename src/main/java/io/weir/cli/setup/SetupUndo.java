@@ -34,7 +34,6 @@ public final class SetupUndo {
     private final List<String> before = new ArrayList<>();
     private final List<String> after = new ArrayList<>();
 
-    /** @throws CommandFailure if there is nothing to undo, or a backup file is missing */
     public SetupUndo(Path etc, CommandServices services) {
         this.etc = etc;
         this.services = services;
@@ -54,8 +53,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the state files that will be obsolete after the undo. If the restored configuration cannot be loaded, it is
-     * unknown whether the stored revisions and services are still needed. Their files then do not count as obsolete.
+     * Finds the state files that will be obsolete after the undo. If the restored configuration cannot be loaded, the
+     * stored revisions and services are kept, because they may still be needed.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -147,9 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // The undo leaves keepalived.conf alone if setup did not write it. That file may let keepalived take the VIPs
-        // whenever the script "weir-ready" succeeds. The script succeeds even if Weir has no proxies. So after the
-        // undo, this host could hold VIPs that nothing serves.
+        // The undo does not touch a keepalived.conf that setup did not write. Its check "weir-ready" succeeds even if
+        // Weir has no proxies, so this host could take VIPs that nothing serves.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."

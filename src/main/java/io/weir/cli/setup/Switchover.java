@@ -30,7 +30,6 @@ public final class Switchover {
     private final Optional<VrrpFile> vrrp;
     private final List<IpAddress> vrrpAddresses;
 
-    /** @throws CommandFailure if this host's keepalived.conf cannot be read */
     public Switchover(CommandServices services, Import imported, Path etc) {
         try {
             this.vrrp = imported.vrrp(etc.resolve("keepalived/keepalived.conf"), host(services));
@@ -43,7 +42,6 @@ public final class Switchover {
         this.network = services.network();
     }
 
-    /** @throws CommandFailure if the file is unreadable, or is not a valid configuration of the old load balancer */
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
             return Import.of(file, dialect, host(services));
@@ -64,8 +62,8 @@ public final class Switchover {
                 .filter(network::isTaken)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // Refuse a source address that another host already has, unless the peer already runs Weir. Source addresses
-        // move with the VIPs, so such a peer may rightly have the address as the current VRRP master.
+        // A peer that already runs Weir may hold the source addresses, because they move with the VIPs. Otherwise an
+        // address that is in use is an error.
         if (!taken.isEmpty()
                 && !(peer.isPresent() && network.accepts(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
@@ -196,7 +194,7 @@ public final class Switchover {
         return steps;
     }
 
-    /** The commands that switch to Weir. keepalived is stopped first, so that a peer holds the VIPs meanwhile. */
+    /** keepalived is stopped first, so that a peer holds the VIPs during the switch. */
     private List<String> switchCommands() {
         List<String> commands = new ArrayList<>();
         vrrp.ifPresent(_ -> commands.add("systemctl stop keepalived"));
