@@ -15,15 +15,15 @@ public final class ControlCharacters {
 
     public static String replaceAll(String text) {
         char[] characters = text.toCharArray();
-        int first = find(characters, 0, characters.length);
-        for (int i = first; i < characters.length; i = find(characters, i + 1, characters.length)) {
+        int first = indexOfControl(characters, 0, characters.length);
+        for (int i = first; i < characters.length; i = indexOfControl(characters, i + 1, characters.length)) {
             characters[i] = REPLACEMENT;
         }
         return first == characters.length ? text : new String(characters);
     }
 
     /** Returns {@code end} if the range has no control character. */
-    private static int find(char[] text, int start, int end) {
+    private static int indexOfControl(char[] text, int start, int end) {
         for (int i = start; i < end; i++) {
             char character = text[i];
             // The range test is redundant, but it makes the loop faster when the JVM runs without the C2 compiler.
@@ -64,7 +64,7 @@ public final class ControlCharacters {
             public void write(char[] text, int offset, int length) {
                 int written = offset;
                 int end = offset + length;
-                for (int i = find(text, offset, end); i < end; i = find(text, i + 1, end)) {
+                for (int i = indexOfControl(text, offset, end); i < end; i = indexOfControl(text, i + 1, end)) {
                     if (text[i] != '\n' && text[i] != '\t') {
                         super.write(text, written, i - written);
                         write("\\u" + HexFormat.of().toHexDigits(text[i]));

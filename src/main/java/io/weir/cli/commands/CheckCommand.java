@@ -55,10 +55,10 @@ final class CheckCommand extends PrintingCommand {
             // empty configuration, because Weir would then remove the proxies of an attached data path.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
-            out().println(config + " is valid: "
-                    + (isJoined
-                            ? "this node's own settings; its proxies come from the revisions"
-                            : ConfigurationSummary.describe(desired)));
+            String summary = isJoined
+                    ? "this node's own settings; its proxies come from the revisions"
+                    : ConfigurationSummary.describe(desired);
+            out().println(config + " is valid: " + summary);
             print("'weir run' would refuse it: ", configuration.refusals());
             print("warning: ", configuration.warnings());
             print("warning: 'weir reload' would refuse it: ", services().refusedByReload(config, diff));

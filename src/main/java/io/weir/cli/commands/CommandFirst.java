@@ -26,7 +26,7 @@ final class CommandFirst {
             String word = words.get(i);
             boolean isCommand = commands.contains(word) || isBuiltIn(word);
             List<String> before = words.subList(0, i);
-            if (isCommand && !before.contains("--version") && !isValue(before, weir)) {
+            if (isCommand && !before.contains("--version") && !expectsOptionValue(before, weir)) {
                 return moveToFront(words, i);
             }
             if (!word.startsWith("-") && (i == 0 || !words.get(i - 1).startsWith("-"))) {
@@ -40,7 +40,7 @@ final class CommandFirst {
         return word.equals(HELP) || word.equals(VERSION);
     }
 
-    private static boolean isValue(List<String> before, Supplier<CommandLine> weir) {
+    private static boolean expectsOptionValue(List<String> before, Supplier<CommandLine> weir) {
         if (before.isEmpty()) {
             return false;
         }

@@ -46,7 +46,7 @@ final class Privileges {
 
     /** @param status the lines of /proc/PID/status (proc(5)) */
     static Optional<String> missing(List<String> status, Capability... more) {
-        long effective = set(status, "CapEff:");
+        long effective = capabilitySet(status, "CapEff:");
         List<Capability> missing = new ArrayList<>(List.of(Capability.CAP_NET_ADMIN));
         if (!Capability.CAP_SYS_ADMIN.in(effective)) { // CAP_SYS_ADMIN implies these newer capabilities
             missing.addAll(List.of(Capability.CAP_BPF, Capability.CAP_PERFMON));
@@ -56,7 +56,7 @@ final class Privileges {
         if (missing.isEmpty()) {
             return Optional.empty();
         }
-        long bounding = set(status, "CapBnd:");
+        long bounding = capabilitySet(status, "CapBnd:");
         String names = missing.stream().map(Enum::name).collect(Collectors.joining(" and "));
         if (missing.stream().anyMatch(one -> !one.in(bounding))) {
             return Optional.of(names + " missing, even for root: allow it in the container or the systemd unit"
@@ -68,7 +68,7 @@ final class Privileges {
                         : " missing: run it with sudo, or grant it in the systemd unit (AmbientCapabilities=)"));
     }
 
-    private static long set(List<String> status, String name) {
+    private static long capabilitySet(List<String> status, String name) {
         return Long.parseUnsignedLong(value(status, name).orElse("0"), 16);
     }
 

@@ -51,7 +51,7 @@ final class TopCommand extends NodeCommand {
     private boolean reversed;
     private Optional<String> backup = Optional.empty();
 
-    private TrafficCounters counters = TrafficCounters.NONE;
+    private TrafficCounters lastCounters = TrafficCounters.NONE;
 
     @Override
     void validateOptions() {
@@ -68,14 +68,14 @@ final class TopCommand extends NodeCommand {
 
     @Override
     void run(NodeClient node) {
-        counters = readCounters(node);
+        lastCounters = readCountersAndRole(node);
         try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {
             Interrupts.Wait showPages = terminal == null ? () -> print(node) : () -> draw(node, terminal);
             markFailedIf(!Interrupts.await(showPages));
         }
     }
 
-    private TrafficCounters readCounters(NodeClient node) {
+    private TrafficCounters readCountersAndRole(NodeClient node) {
         Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
         backup = NodeStatus.backupNote(node);
         return traffic.get();
@@ -83,9 +83,9 @@ final class TopCommand extends NodeCommand {
 
     private TopFrame nextFrame(NodeClient node) {
         Supplier<List<TargetRow>> targets = node.getAsync("health", TargetRow::parse);
-        TrafficCounters now = readCounters(node);
-        TopFrame frame = TopFrame.between(targets.get(), counters, now);
-        counters = now;
+        TrafficCounters now = readCountersAndRole(node);
+        TopFrame frame = TopFrame.between(targets.get(), lastCounters, now);
+        lastCounters = now;
         return frame;
     }
 
@@ -112,7 +112,7 @@ final class TopCommand extends NodeCommand {
 
     private void draw(NodeClient node, Terminal terminal) throws InterruptedException {
         TopFrame frame =
-                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), counters, counters);
+                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), lastCounters, lastCounters);
         String error = "";
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {

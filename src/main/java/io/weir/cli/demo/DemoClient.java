@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
 public final class DemoClient {
 
     /** Small enough for a host with two cores. */
-    private static final int PARALLEL = 8;
+    private static final int PARALLEL_CONNECTIONS = 8;
 
     private static final int TIMEOUT_MS = 5000;
     private static final int UDP_TIMEOUT_MS = 1000;
@@ -172,7 +172,7 @@ public final class DemoClient {
 
     private static void countAnswers(int times, Callable<String> once) throws IOException, InterruptedException {
         Map<String, Integer> counts = new TreeMap<>();
-        try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
+        try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_CONNECTIONS)) {
             for (Future<String> answer : threads.invokeAll(Collections.nCopies(times, once))) {
                 counts.merge(answer.get(), 1, Integer::sum);
             }

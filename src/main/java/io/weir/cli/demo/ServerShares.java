@@ -41,7 +41,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return counts.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    double statistic() {
+    double chiSquared() {
         double sum = 0;
         for (Map.Entry<String, Integer> weight : weights.entrySet()) {
             double expected = total() * weight.getValue() / 100.0;
@@ -51,7 +51,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
     }
 
     boolean followsWeights() {
-        return total() > 0 && statistic() < LIMIT;
+        return total() > 0 && chiSquared() < LIMIT;
     }
 
     String shares() {

@@ -137,7 +137,7 @@ public final class Doctor {
         if (StandbyFile.of(desired.settings().pinPath()).exists()) {
             findings.add(warning(StandbyFile.REASON));
         }
-        if (node(desired).isPresent()) {
+        if (nodePid(desired).isPresent()) {
             findings.addAll(Finding.problems(
                     RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
@@ -147,10 +147,10 @@ public final class Doctor {
             check("return routes", () -> backends.routesBack(Vrrp.of(desired)));
             check("ARP for the VIPs", backends::arpForVips);
         }
-        if (node(desired).isPresent()) {
+        if (nodePid(desired).isPresent()) {
             check("the targets' health", () -> UnhealthyTargets.examine(desired, backends.unreachable()));
         }
-        check("limits", () -> kernel.limits(node(desired)));
+        check("limits", () -> kernel.limits(nodePid(desired)));
         if (desired.settings().control().cluster().enabled()) {
             attempt("peers", () -> peers(desired));
             check("the clock", () -> List.of(KernelChecks.clock(Libc.isClockSynchronised())));
@@ -169,7 +169,7 @@ public final class Doctor {
         }
     }
 
-    private Optional<Long> node(Desired desired) {
+    private Optional<Long> nodePid(Desired desired) {
         return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
     }
 
@@ -178,7 +178,7 @@ public final class Doctor {
         PeerChecks peers = new PeerChecks(cluster);
         findings.addAll(new FirewallChecks().peers(cluster, network));
         findings.addAll(peers.peers());
-        if (node(desired).isPresent()) {
+        if (nodePid(desired).isPresent()) {
             findings.addAll(peers.ownNode());
         }
     }

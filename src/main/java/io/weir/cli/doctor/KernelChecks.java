@@ -49,7 +49,7 @@ public record KernelChecks(Path root) {
                         + "traffic does not depend on it: timedatectl set-ntp true");
     }
 
-    public List<Finding> limits(Optional<Long> node) {
+    public List<Finding> limits(Optional<Long> nodePid) {
         List<Finding> findings = new ArrayList<>();
         neighbours("ipv4", "arp_cache").ifPresent(findings::add);
         neighbours("ipv6", "ndisc_cache").ifPresent(findings::add);
@@ -57,7 +57,7 @@ public record KernelChecks(Path root) {
                 .flatMap(used -> sysctl("connections that the firewall tracks", used, "net.netfilter.nf_conntrack_max"))
                 .ifPresent(findings::add);
         memory().ifPresent(findings::add);
-        node.flatMap(this::openFiles).ifPresent(findings::add);
+        nodePid.flatMap(this::openFiles).ifPresent(findings::add);
         return findings;
     }
 

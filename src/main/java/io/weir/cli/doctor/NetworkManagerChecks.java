@@ -36,14 +36,14 @@ record NetworkManagerChecks(
     }
 
     Optional<Finding> of(IpAddress vip, String interfaceName) {
-        return profile(interfaceName)
+        return activeProfileUuid(interfaceName)
                 .filter(uuid -> !isRestored(vip) && !lists(profileAddresses.apply(uuid), vip))
                 .map(uuid -> Finding.warning("NetworkManager manages " + interfaceName + " and removes " + vip
                         + " when it reapplies the profile: nmcli connection modify " + uuid
                         + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + Cidr.of(vip)));
     }
 
-    private Optional<String> profile(String interfaceName) {
+    private Optional<String> activeProfileUuid(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> lines("run/NetworkManager/devices/" + index))
                 .filter(state -> state.contains("managed=true"))

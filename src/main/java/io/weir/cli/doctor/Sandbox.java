@@ -83,13 +83,13 @@ final class Sandbox {
             return Optional.of("the service's user " + user + " may not listen on " + port + ": use port "
                     + unprivileged + " or higher");
         }
-        List<String> listeners = listeners(address.port());
+        List<String> listeners = listeningUserIds(address.port());
         return Optional.of("another program listens on " + port + ": use another port; 'ss -ltnp' names the program")
                 .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
     }
 
     /** See proc_net(5) for the columns. */
-    private static List<String> listeners(int port) {
+    private static List<String> listeningUserIds(int port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port);
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
                 .flatMap(table -> KernelFile.lines(table).stream())

@@ -23,7 +23,7 @@ public final class DrainRows {
                     TextFormat.duration(drain.timeoutMs()));
         }
         table.print(out);
-        String peers = uncounted(drains);
+        String peers = peersStillCounting(drains);
         if (!peers.isEmpty()) {
             out.println("not counted yet: the connections at " + peers);
         }
@@ -32,14 +32,14 @@ public final class DrainRows {
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);
-        String peers = uncounted(drains);
+        String peers = peersStillCounting(drains);
         if (!peers.isEmpty()) {
             return remaining + " left so far; still counting at " + peers;
         }
         return remaining == 0 ? "the remaining connections are being counted" : remaining + " left";
     }
 
-    private static String uncounted(List<DrainView> drains) {
+    private static String peersStillCounting(List<DrainView> drains) {
         Set<String> peers = new TreeSet<>();
         for (DrainView drain : drains) {
             peers.addAll(drain.uncountedPeerNames().isEmpty() ? drain.uncountedPeers() : drain.uncountedPeerNames());

@@ -44,10 +44,10 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     public static Optional<String> backupNote(NodeClient node) {
         try {
             List<VipView> vips = node.get("status", StatusView.class).vips();
-            return vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))
-                    ? Optional.empty()
-                    : Optional.of(
-                            "this node is the backup: the traffic is on the other node, so run this command there");
+            if (vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))) {
+                return Optional.empty();
+            }
+            return Optional.of("this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
                 throw failed; // fail now, to avoid waiting for the same timeout again in the next request
@@ -96,12 +96,11 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
                 .rows(node.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
                 .printSection(out);
         if (verbose) {
-            new Table("INTERFACE", "ATTACHED", "WHY")
-                    .rows(
-                            node.interfaces(),
-                            row -> List.of(
-                                    row.name(), row.mode().map(TextFormat::word).orElse("no"), row.why()))
-                    .printSection(out);
+            Table interfaces = new Table("INTERFACE", "ATTACHED", "WHY");
+            for (var row : node.interfaces()) {
+                interfaces.row(row.name(), row.mode().map(TextFormat::word).orElse("no"), row.why());
+            }
+            interfaces.printSection(out);
         }
     }
 

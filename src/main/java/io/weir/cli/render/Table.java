@@ -18,7 +18,7 @@ public final class Table {
     /** In a narrower column, each wrapped line would hold only one word. */
     private static final int MIN_TEXT_WIDTH = 24;
 
-    private static final int GAP = 2;
+    private static final int COLUMN_GAP = 2;
 
     private static final Pattern UNIT = Pattern.compile(" ?[kMGT]");
 
@@ -60,7 +60,7 @@ public final class Table {
         int last = rows.getFirst().length - 1;
         int available = WIDTH;
         for (int column = 0; column < last; column++) {
-            available -= width(column) + GAP;
+            available -= width(column) + COLUMN_GAP;
         }
         Table wrapped = new Table(rows.getFirst());
         int width = Math.max(MIN_TEXT_WIDTH, available);
@@ -103,11 +103,11 @@ public final class Table {
             numeric[column] = isNumeric(column);
         }
         // Copying the cells into a line of spaces is several times faster than appending each cell and its padding.
-        char[] line = new char[Arrays.stream(widths).sum() + columns * GAP];
+        char[] line = new char[Arrays.stream(widths).sum() + columns * COLUMN_GAP];
         List<String> lines = new ArrayList<>();
         for (String[] row : rows) {
             Arrays.fill(line, ' ');
-            for (int column = 0, start = 0; column < row.length; start += widths[column++] + GAP) {
+            for (int column = 0, start = 0; column < row.length; start += widths[column++] + COLUMN_GAP) {
                 int length = row[column].length();
                 row[column].getChars(0, length, line, numeric[column] ? start + widths[column] - length : start);
             }

@@ -96,12 +96,12 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     public static void print(
             List<TargetRow> rows, PrintWriter out, List<String> headings, Function<TargetHealthView, List<?>> cells) {
         PoolTables tables = new PoolTables(headings);
-        byPool(rows)
-                .forEach((title, pool) -> tables.add(title, pool, row -> {
-                    List<Object> line = new ArrayList<>(cells.apply(row.health));
-                    line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
-                    return line.toArray();
-                }));
+        Function<TargetRow, Object[]> labelledCells = row -> {
+            List<Object> line = new ArrayList<>(cells.apply(row.health));
+            line.addFirst(PoolTables.label(row.health.targetId(), row.health.name(), row.foundIn()));
+            return line.toArray();
+        };
+        byPool(rows).forEach((title, pool) -> tables.add(title, pool, labelledCells));
         tables.print(out);
     }
 

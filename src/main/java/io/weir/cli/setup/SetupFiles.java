@@ -42,12 +42,12 @@ public final class SetupFiles {
 
     private record Draft(Path path, String text) {
 
-        Optional<Path> futureCopy() {
+        Optional<Path> backupPath() {
             return Optional.of(path).filter(Files::exists).map(SetupHost::copyPath);
         }
 
         String summary() {
-            return futureCopy()
+            return backupPath()
                     .map(copy -> "replace " + path + ", and keep the current file as " + copy.getFileName())
                     .orElse("create " + path);
         }
@@ -155,8 +155,10 @@ public final class SetupFiles {
 
     /** A backend's address must not be a source address, or the VRRP master would answer ARP in its place. */
     private Stream<String> sourcesOfBackends(Desired desired) {
+        if (!servesImportedFile()) {
+            return Stream.empty();
+        }
         return desired.proxies().stream()
-                .filter(_ -> servesImportedFile())
                 .flatMap(Proxy::fixedEndpoints)
                 .map(Endpoint::address)
                 .filter(desired.settings().sourceAddresses()::contains)
@@ -263,7 +265,7 @@ public final class SetupFiles {
         List<String> written = new ArrayList<>();
         SetupRecord record = new SetupRecord(etc, services);
         changed().forEach(draft -> {
-            Optional<Path> copy = draft.futureCopy();
+            Optional<Path> copy = draft.backupPath();
             services.writeShared(draft.path(), draft.text());
             record.add(draft.path(), copy, replacedProgram);
             written.add("wrote " + draft.path());
@@ -273,7 +275,7 @@ public final class SetupFiles {
             new SecureRandom().nextBytes(key);
             Draft draft = new Draft(keyring, keys.orElse(Base64.getEncoder().encodeToString(key) + "\n"));
             boolean isChanged = draft.isChanged();
-            Optional<Path> copy = draft.futureCopy();
+            Optional<Path> copy = draft.backupPath();
             services.writeSecret(keyring, draft.text());
             if (isChanged) {
                 record.add(keyring, copy, replacedProgram);
