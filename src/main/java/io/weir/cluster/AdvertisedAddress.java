@@ -17,11 +17,7 @@ public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}
 
-    /**
-     * Returns the configured address, else the source address towards the first seed, else an interface's address.
-     *
-     * @throws IllegalStateException if the host has no usable address
-     */
+    /** @throws IllegalStateException if the host has no usable address */
     static IpAddress of(Cluster settings) {
         IpAddress bind = settings.bindAddress();
         return settings.advertiseAddress()
@@ -34,8 +30,7 @@ public final class AdvertisedAddress {
     }
 
     /**
-     * Resolves {@code :bind-address :auto} to the seed address that belongs to this host. If there is none, uses the
-     * source address of the route to the first seed that has a route.
+     * Resolves {@code :bind-address :auto}.
      *
      * @throws IllegalStateException if the host has no suitable address
      */
@@ -75,7 +70,7 @@ public final class AdvertisedAddress {
         return seeds.flatMap(seed -> source(seed).stream()).findFirst();
     }
 
-    /** Finds the source address for a destination by connecting a UDP socket, which sends no packet. */
+    /** Connecting a UDP socket selects a source address, but sends no packet. */
     private static Optional<IpAddress> source(InetSocketAddress to) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(to);

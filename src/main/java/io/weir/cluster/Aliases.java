@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. This avoids
- * dialing one peer under two addresses, which would make the peer close the first of the two connections. Aliases
- * expire, because a VIP can move. Times are nanoseconds of a monotonic clock.
+ * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. If this node
+ * dialed one peer under two addresses, the peer would close the first connection. Aliases expire, because a VIP can
+ * move. Times are nanoseconds of a monotonic clock.
  */
 final class Aliases {
 
@@ -40,7 +40,6 @@ final class Aliases {
         }
     }
 
-    /** Returns the member's advertised address if the dialed address is its alias, and else the dialed address. */
     PeerAddress resolve(PeerAddress dialed, long now) {
         Alias alias;
         synchronized (this) {
@@ -51,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Like {@link #resolve}, even if the alias has expired or its node is no longer a member. */
+    /** Unlike {@link #resolve}, also follows expired aliases and the aliases of former members. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Deserializes only classes on the {@link MessageAllowlist}, and never allocates more bytes than the message has. */
 final class AllowlistInput implements ObjectInput {
 
-    /** The maximum nesting depth of objects. A gossiped membership record is nested six levels deep. */
+    /** The deepest valid message, a gossiped membership record, has six levels of nested objects. */
     private static final int MAX_DEPTH = 8;
 
     private final DataInputStream in;
@@ -68,7 +68,6 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Reads an int. If the int is a collection size, it must not exceed the number of bytes left in the message. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

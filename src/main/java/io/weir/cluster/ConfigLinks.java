@@ -33,14 +33,13 @@ public final class ConfigLinks {
         receiver = consumer;
     }
 
-    /** Returns the live peers, except those whose version is known to be too old to share configurations. */
     public Set<NodeId> peers() {
         Set<NodeId> peers = membership.peers();
         peers.removeIf(peer -> !supportsConfig.getOrDefault(peer, true));
         return peers;
     }
 
-    /** Queues a frame for a peer without blocking. Returns false if the frame is dropped. */
+    /** Never blocks. Returns false if the frame is dropped. */
     public boolean send(NodeId peer, ConfigFrame content) {
         byte[] frame = content.bytes();
         return supportsConfig.getOrDefault(peer, false)

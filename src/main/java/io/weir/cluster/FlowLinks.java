@@ -73,7 +73,6 @@ final class FlowLinks implements AutoCloseable {
         this.links = links;
     }
 
-    /** Starts flow replication with all current and future cluster members. */
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
         routes.values().forEach(Route::dial);
@@ -83,7 +82,6 @@ final class FlowLinks implements AutoCloseable {
         persistence = Optional.of(exchange);
     }
 
-    /** Opens a link to a node that joined or restarted. */
     synchronized void to(NodeId node, PeerAddress address) {
         end(node);
         Route route = new Route(node, address);

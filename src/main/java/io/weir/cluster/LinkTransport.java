@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A fake seed that receives nothing. It makes scalecube send its member table even if it knows no other node. */
+    /** A fake seed address. Without any seed or known member, scalecube would never send its member table. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -36,7 +36,7 @@ public final class Membership implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** The maximum size of a gossip message in bytes. It is small, because gossip is sent to each node repeatedly. */
+    /** The limit is low, because gossip is sent to each node repeatedly. */
     private static final int LARGEST_GOSSIP = 32 << 10;
 
     private final NodeId self;
@@ -117,7 +117,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets the supplier that tells peers whether this node is ready for a failover. The supplier must not block. */
+    /** The supplier tells peers whether this node is ready for a failover. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -142,7 +142,7 @@ public final class Membership implements AutoCloseable {
         return boot;
     }
 
-    /** Returns all members, including this node and nodes that recently died or left, sorted by id. */
+    /** Includes this node, and the nodes that recently died or left. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(roster.view(System.nanoTime()));
         members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
@@ -154,14 +154,13 @@ public final class Membership implements AutoCloseable {
         return names.of(node, members().stream().map(Member::node).toList());
     }
 
-    /** Returns the ids of all alive or suspected members, including this node. */
     public Set<NodeId> present() {
         Set<NodeId> present = peers();
         present.add(self);
         return present;
     }
 
-    /** Returns the ids of the other alive or suspected members, as a new sorted set. */
+    /** The caller may modify the returned set. */
     public Set<NodeId> peers() {
         return roster.view(System.nanoTime()).stream()
                 .filter(member -> member.state().isPresent())
@@ -173,7 +172,7 @@ public final class Membership implements AutoCloseable {
         return changes.events.subscribe(capacity);
     }
 
-    /** Gossips at most 32 KiB to all nodes. The message may arrive twice, out of order or not at all. */
+    /** The message may arrive twice, out of order or not at all. */
     public void gossip(byte[] content) {
         if (content.length > LARGEST_GOSSIP) {
             throw new IllegalArgumentException("gossip is too large: " + content.length + " bytes");
@@ -181,18 +180,17 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Subscribes to received gossip. Messages are queued, so that a slow subscriber cannot delay ping replies. */
+    /** Messages are queued, so that a slow subscriber cannot delay ping replies. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
         return changes.gossips.subscribe(capacity);
     }
 
-    /** Queues a frame for a peer. Returns false for a non-member or a full queue. */
     boolean send(NodeId peer, LinkKind kind, byte[] frame) {
         Optional<PeerAddress> destination = roster.address(peer);
         return destination.isPresent() && links.send(DialTarget.node(peer, destination.get()), kind, frame);
     }
 
-    /** Sets the handler for peers' target states. It must throw IllegalArgumentException for a malformed frame. */
+    /** The consumer must throw IllegalArgumentException for a malformed frame. */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
         facts = consumer;
     }
@@ -201,12 +199,12 @@ public final class Membership implements AutoCloseable {
         flows.replicate(replication);
     }
 
-    /** Enables replication of the session persistence table. Call this before {@link #start}. */
+    /** Call this before {@link #start}. */
     public void sharePersistence(PersistenceExchange exchange) {
         flows.share(exchange);
     }
 
-    /** Changes the keys and security settings of all links. Queued frames are kept if their peer is still allowed. */
+    /** Queued frames are kept if their peer meets the new security requirements. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(new LinkSecurity(keyring, settings.requireForwardSecrecy()));
     }
@@ -215,12 +213,11 @@ public final class Membership implements AutoCloseable {
         return links.withoutForwardSecrecy();
     }
 
-    /** Changes the seed addresses. The scalecube library may keep contacting a removed seed until a restart. */
+    /** The scalecube library may keep contacting a removed seed until this node restarts. */
     public void seeds(List<Seed> seeds) {
         search.seeds(others(seeds));
     }
 
-    /** Removes a node that died or left from the member list. Returns false if the node is alive or unknown. */
     public boolean forget(NodeId node) {
         Optional<PeerAddress> gone = roster.forget(node);
         // Stop expecting a peer at the removed node's address, unless another member now uses that address.
@@ -245,7 +242,7 @@ public final class Membership implements AutoCloseable {
         return address;
     }
 
-    /** Runs periodic maintenance, and returns the unreachable peers to contact next. Called every second. */
+    /** Called every second, when scalecube sends its member table. */
     private List<PeerAddress> missing() {
         changes.expire();
         changes.warnOfOldPeers();
@@ -258,9 +255,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of expected peers that are not members yet, but may be about to join. An address is listed
-     * if it accepts TCP connections or has not been tried yet. It stays listed for at most
-     * {@link PeerSearch#JOIN_TIMEOUT}. The list is empty if this node is excluded from the cluster.
+     * Returns the addresses of expected peers that are not members yet. An address is listed if it accepts TCP
+     * connections or has not been tried yet, and for at most {@link PeerSearch#JOIN_TIMEOUT}.
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links::isUnavailable, System.nanoTime());
@@ -271,7 +267,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Returns the address of an older node with this node's name. This node is then excluded until it restarts. */
+    /** Present if an older node has this node's name. This node then stays out of the cluster until it restarts. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -304,7 +300,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Refuses data from a node that has another live node's name, as it would overwrite that node's data. */
+        /** If two live nodes have the same name, the newcomer's data would overwrite the member's data. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !roster.isTaken(peer.node(), peer.boot(), peer.address());

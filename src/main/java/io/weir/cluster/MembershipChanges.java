@@ -92,7 +92,7 @@ final class MembershipChanges implements ClusterMessageHandler {
         events.tell(event);
     }
 
-    /** The scalecube library's own log is disabled, as it reports dead peers continuously. */
+    /** Replaces the log of the scalecube library, which is disabled because it reports dead peers continuously. */
     private void log(MembershipEvent event) {
         String name = membership.nameOf(event.node());
         switch (event.change()) {

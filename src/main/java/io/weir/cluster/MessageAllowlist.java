@@ -29,7 +29,7 @@ final class MessageAllowlist {
     private static final Class<?> PING_DATA = scalecubeClass("fdetector.PingData");
     private static final Class<?> RECORD = scalecubeClass("membership.MembershipRecord");
 
-    /** The allowed {@link Externalizable} classes. Do not reorder them, because messages refer to them by position. */
+    /** Do not reorder these classes, because messages refer to them by position. */
     private static final List<Class<?>> EXTERNALIZABLE = List.of(
             Message.class,
             Member.class,
@@ -44,7 +44,6 @@ final class MessageAllowlist {
     private static final List<Class<?>> ENUMS =
             List.of(MemberStatus.class, scalecubeClass("fdetector.PingData$AckType"));
 
-    /** The class that a message's content must have, by the message's type name (qualifier). */
     private static final Map<String, Class<?>> CONTENT = Map.ofEntries(
             Map.entry(FailureDetectorImpl.PING, PING_DATA),
             Map.entry(FailureDetectorImpl.PING_REQ, PING_DATA),
@@ -99,7 +98,6 @@ final class MessageAllowlist {
         return method;
     }
 
-    /** Extracts the member's status from a scalecube membership record. Returns empty for any other object. */
     static Optional<Sighting> sighting(Object value) {
         if (value.getClass() != RECORD) {
             return Optional.empty();
@@ -110,7 +108,6 @@ final class MessageAllowlist {
                         INCARNATION.invoke(value))));
     }
 
-    /** Returns the position of the value's class in the list of allowed enums or of allowed classes. */
     static int number(Object value) {
         int number = (value instanceof Enum ? ENUMS : EXTERNALIZABLE).indexOf(value.getClass());
         if (number < 0) {
@@ -119,7 +116,6 @@ final class MessageAllowlist {
         return number;
     }
 
-    /** Creates an empty instance of the allowed class at index {@code number}. Deserialization then fills it. */
     static Externalizable create(int number) {
         if (number < 0 || number >= CONSTRUCTORS.size()) {
             throw new IllegalArgumentException("no class has the number " + number);
@@ -139,7 +135,6 @@ final class MessageAllowlist {
         return constants[ordinal];
     }
 
-    /** Whether the object field at index {@code nth} in the serialized form of {@code type} may be null. */
     static boolean mayBeNull(Class<?> type, int nth) {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
@@ -149,10 +144,7 @@ final class MessageAllowlist {
         return type != RECORD;
     }
 
-    /**
-     * Rejects a message that would crash one of scalecube's threads. The content must have the class that belongs to
-     * the qualifier. A message must be nested in a gossip message if and only if {@link #IN_GOSSIP} has its qualifier.
-     */
+    /** Rejects a message that would crash one of scalecube's threads. */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());
         Class<?> content = CONTENT.get(name);

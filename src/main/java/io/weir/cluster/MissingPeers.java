@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** The addresses of the seeds and of former peers, which are retried indefinitely in round-robin order. */
 final class MissingPeers {
 
-    /** How many addresses are tried at once. The limit prevents a flood of attempts if a hundred peers are dead. */
+    /** Prevents a flood of connection attempts if a hundred peers are dead. */
     private static final int AT_ONCE = 2;
 
     private static final int REMEMBERED = 256;
@@ -36,25 +36,22 @@ final class MissingPeers {
         forgottenSeeds.retainAll(seeds);
     }
 
-    /** Returns the seeds that should answer: all except this node and nodes that an operator has removed. */
     synchronized List<PeerAddress> seeds() {
         return seeds.stream()
                 .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
                 .toList();
     }
 
-    /** Returns the seeds that should answer, and the addresses of the other nodes that have completed a handshake. */
     synchronized List<PeerAddress> expected() {
         return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
-    /** Stops expecting a removed peer. A seed is still dialed, because a new node may get its address. */
+    /** A forgotten seed address is still dialed, because a new node may get that address. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
-    /** Undoes {@link #forget} for the matching seed addresses. Called when a peer is seen there again. */
     synchronized void expect(Predicate<PeerAddress> isOfPeer) {
         forgottenSeeds.removeIf(isOfPeer);
     }

@@ -14,15 +14,15 @@ final class NameClash {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
-    /** Ages within this margin count as equal, because network delay distorts them. The lower boot id then wins. */
+    /** Uptimes within this margin count as equal, because network delay distorts the peer's reported uptime. */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
-    /** Rate-limits the warning about a duplicate name, because the duplicate node reconnects every second. */
+    /** The warning needs a rate limit, because a node with a duplicate name reconnects every second. */
     private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** Whether this node must leave the cluster because an older node has its name. Returns true at most once. */
+    /** Returns true at most once. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

@@ -18,12 +18,11 @@ public final class NodeNames {
 
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-    /** The number of host names to remember. This is far more than the member list ever contains. */
     private static final int REMEMBERED = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
 
-    /** Returns this host's name from /proc, because InetAddress.getLocalHost() would query DNS. */
+    /** Reads /proc, because InetAddress.getLocalHost() would query DNS. */
     public static Optional<String> ofThisHost() {
         try {
             return Optional.of(Files.readString(HOST_NAME).strip());
@@ -40,7 +39,6 @@ public final class NodeNames {
         }
     }
 
-    /** Returns a node's display name. The node's id is appended if another listed node has the same name. */
     synchronized String of(NodeId node, Collection<NodeId> listed) {
         String name = hosts.get(node);
         if (name == null) {

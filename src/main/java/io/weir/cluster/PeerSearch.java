@@ -44,12 +44,10 @@ final class PeerSearch {
         missing.expect(address -> aliases.lastOwner(address).equals(peer));
     }
 
-    /** Forgets the address of a removed peer, and all aliases of that address. */
     void forget(PeerAddress peer) {
         missing.forget(address -> aliases.lastOwner(address).equals(peer));
     }
 
-    /** Logs a warning if this node has had no peers for too long, and returns the next addresses to contact. */
     List<PeerAddress> next(boolean hasPeers, Links links) {
         IsolationAlarm.Change change =
                 isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
@@ -62,7 +60,6 @@ final class PeerSearch {
         return missing.next(address -> aliases.leadsToMember(address, System.nanoTime()));
     }
 
-    /** Returns the expected peers that may be about to join, by their advertised addresses if those are known. */
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
         List<PeerAddress> candidates = missing.expected().stream()
                 .filter(isUnavailable.negate())
@@ -85,13 +82,12 @@ final class PeerSearch {
                 : Optional.empty();
     }
 
-    /** Raised once per period without peers. It is delayed, as nodes that start together need a moment to meet. */
+    /** Signals that this node has no peers. The alarm is delayed, as nodes that start together need time to meet. */
     static final class IsolationAlarm {
 
         enum Change {
             NONE,
             ALONE,
-            /** A peer was found, so the alarm is cleared. */
             OVER
         }
 
@@ -100,7 +96,6 @@ final class PeerSearch {
         private boolean alone = true;
         private volatile boolean raised;
 
-        /** Creates the alarm. {@code now} is in nanoseconds of a monotonic clock. */
         IsolationAlarm(Duration delay, long now) {
             this.delayNanos = delay.toNanos();
             this.since = now;

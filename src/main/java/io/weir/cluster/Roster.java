@@ -38,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Roster {
 
-    /** The maximum number of dead or departed nodes that remain in the member list that operators see. */
     static final int GONE = 64;
 
     static final long REJOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -114,7 +113,6 @@ final class Roster {
         return depart(boot, State.DEAD, now);
     }
 
-    /** Records a completed handshake, on an incoming or outgoing connection. */
     synchronized void met(NodeId node, UUID boot, PeerAddress address) {
         Optional.ofNullable(holders.get(node))
                 .filter(peer -> peer.address.equals(address))
@@ -150,7 +148,6 @@ final class Roster {
         return events;
     }
 
-    /** Removes a node that has died or left, and returns its address. Returns empty for a live or unknown node. */
     synchronized Optional<PeerAddress> forget(NodeId node) {
         Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(peer -> !peer.state.isPresent());
         gone.ifPresent(_ -> holders.remove(node));
@@ -165,7 +162,6 @@ final class Roster {
         gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(peer -> holders.remove(peer.node));
     }
 
-    /** Marks a member as alive or suspected. The status comes from a message of the SWIM library (scalecube). */
     List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
         UUID boot;
         try {
@@ -180,7 +176,7 @@ final class Roster {
         };
     }
 
-    /** Ignores a suspicion with an old incarnation number: a member refutes suspicions by incrementing that number. */
+    /** A member refutes a suspicion by incrementing its incarnation number, so lower numbers are outdated. */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         Instance peer = present(boot);
         if (peer == null || peer.state != State.ALIVE || incarnation < peer.incarnation) {
@@ -215,13 +211,11 @@ final class Roster {
         return peer != null && peer.state.isPresent() ? Optional.of(peer.address) : Optional.empty();
     }
 
-    /** Whether a live node at another address already uses this name. A restart at the same address is allowed. */
     synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
         Instance peer = holders.get(node);
         return peer != null && peer.state.isPresent() && !peer.boot.equals(boot) && !peer.address.equals(address);
     }
 
-    /** Decides whether to keep an outgoing connection on which {@code node} has answered. See {@link Answer}. */
     synchronized Answer judge(PeerAddress dialed, NodeId node, PeerAddress advertised) {
         Optional<PeerAddress> known = address(node);
         if (advertised.equals(dialed) || known.equals(Optional.of(dialed))) {

@@ -96,7 +96,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::persistentFacts);
     }
 
-    /** Returns one problem for each target on whose health this node and a peer disagree. */
     public List<Outage> disagreements() {
         return locked(exchange::disagreements).stream()
                 .map(found -> new Outage(
@@ -110,7 +109,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return new ClockReading(System.nanoTime() / 1_000_000, System.currentTimeMillis());
     }
 
-    /** Starts exchanging target state with the peers, and passing the received state to the engine. */
     public void start(Membership peers, Engine node, LocalChecks localChecks) {
         engine = node::report;
         conditions = () -> node.state().shareableConditions();
@@ -152,7 +150,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         }
     }
 
-    /** Resynchronizes the set of peers with the member list, after membership events were lost. */
+    /** Rebuilds the set of peers after membership events were lost. */
     private void reconcile(Membership peers) {
         Set<NodeId> present = peers.peers();
         runLocked(() -> {
@@ -175,7 +173,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 
-    /** Runs a step under the lock. Exceptions are logged, so that they do not end the caller's loop. */
+    /** Logs exceptions, so that they do not end the caller's loop. */
     private void runLocked(Runnable step) {
         try {
             synchronized (exchange) {
@@ -207,17 +205,15 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.drains().counted(remaining));
     }
 
-    /** See {@link FactExchange#broadcast}. */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether an absent peer has flows that no node has taken over. Drains wait for such a peer. */
+    /** A drain waits for an absent peer as long as {@code held} reports that the peer's flows lack a new owner. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
 
-    /** Sets the health checks of all configured targets, so that they can be divided among the nodes. */
     public void checks(Map<ProxyTarget, HealthCheck> all) {
         runLocked(() -> exchange.checks(all, readClock()));
     }
@@ -226,7 +222,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
-    /** Starts to synchronize target state with all peers. This is finished when {@link #unsynchronizedPeers} is empty. */
+    /** Returns immediately. The exchange is finished when {@link #unsynchronizedPeers} is empty. */
     public void exchangeWithAll() {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
@@ -235,18 +231,16 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::isReady);
     }
 
-    /** Whether this node has fetched the peer's target state. False for a peer that has only just joined. */
     public boolean isInSync(NodeId peer) {
         return locked(() -> exchange.peers().contains(peer)
                 && !exchange.unsynchronizedPeers().contains(peer));
     }
 
-    /** Returns the peers that still need a state sync, because they are new or {@link #exchangeWithAll} was called. */
     public Set<NodeId> unsynchronizedPeers() {
         return locked(exchange::unsynchronizedPeers);
     }
 
-    /** Returns all target state that the cluster shares, even for targets that are configured only on other nodes. */
+    /** Includes the state of targets that are configured only on other nodes. */
     public Map<FactKey, SharedFact> facts() {
         return locked(exchange::facts);
     }
@@ -255,7 +249,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::counts).withGossipLost(lostGossip.getAsLong());
     }
 
-    /** Stops exchanging target state with the peers. The engine keeps the state that it has already received. */
+    /** The engine keeps the target state that it has already received from peers. */
     @Override
     public void close() {
         scheduler.close();

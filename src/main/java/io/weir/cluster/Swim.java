@@ -43,7 +43,7 @@ final class Swim implements AutoCloseable {
 
     static final int SYNC_MILLIS = 1000;
 
-    /** The timeout for fetching a node's metadata. It covers a round trip, a handshake and scheduling delays. */
+    /** Allows for a round trip, a handshake and scheduling delays. */
     private static final int METADATA_MILLIS = 3000;
 
     private static final int LEAVE_ROUNDS = 5;
@@ -131,7 +131,6 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Encodes the metadata that scalecube fetches from each member: the node's name. */
     static final class NameCodec implements MetadataCodec {
         @Override
         public Object deserialize(ByteBuffer buffer) {

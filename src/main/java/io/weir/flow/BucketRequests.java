@@ -13,14 +13,14 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for contested flows, which both nodes forward. This node gives up a resent flow only if its own
-     * copy has seen no packet for 2 s, so the first retry waits slightly longer than that.
+     * The retry timer for flows that both this node and the peer claim to own. This node gives up such a flow only
+     * after seeing none of its packets for 2 s. The first retry therefore waits slightly longer than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
     /**
-     * The buckets of the contested flows, as numbered by this node. {@link #contested} has the peer's numbers, which
-     * differ because each node hashes with its own key.
+     * This node's hash buckets for the flows that both nodes claim to own. The peer puts the same flows into other
+     * buckets, because each node hashes with its own key.
      */
     private BitSet contestedHere = new BitSet();
 
@@ -81,25 +81,21 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** Records that this node and the peer both claim a flow. {@code ownBucket} is the flow's local hash bucket. */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
     }
 
-    /** Whether any of the peer's flows is missing here, or did not fit. */
     boolean lacksFlows() {
         return !wanted.isEmpty() || !refused.buckets.isEmpty();
     }
 
-    /** Clears the pending requests for the hash buckets that the peer has started to resend. */
     void granted(BitSet buckets) {
         wanted.andNot(buckets);
         refused.granted(buckets);
         contested.granted(buckets);
     }
 
-    /** Returns the hash buckets to request now. {@code hasRoom} refers to the replica table. */
     BitSet due(long now, boolean hasRoom) {
         BitSet due = (BitSet) wanted.clone();
         if (hasRoom && refused.isDue(now)) {
@@ -111,7 +107,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** Once {@link #contested} is due, returns and forgets the buckets that this node must resend to the peer. */
+    /** Returns the hash buckets to resend to the peer, because they contain flows that both nodes claim to own. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

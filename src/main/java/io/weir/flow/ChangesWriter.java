@@ -36,7 +36,7 @@ final class ChangesWriter {
     static final int TUNNEL = 16;
     static final int CLOSE_FLAGS = 32;
 
-    /** The maximum frame size. Every Weir version accepts it. A peer needs about 10 ms to apply a full frame. */
+    /** Every Weir version accepts frames of this size. A peer needs about 10 ms to apply a full frame. */
     static final int LIMIT = PeerLink.MAX_FRAME;
 
     private static final int MAX_FLOWS = 65_535;
@@ -54,7 +54,6 @@ final class ChangesWriter {
     private int flows;
     private byte version = FlowFrameWriter.VERSION;
 
-    /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
         // Hand-written because it runs for every flow, and a record's generated equals() is slow without the C2 JIT.
@@ -80,7 +79,7 @@ final class ChangesWriter {
         return FlowFrameWriter.HEAD + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
     }
 
-    /** Adds a flow. Returns false if the frame is full, in which case the caller must start a new frame. */
+    /** Returns false if the frame is full. */
     boolean add(boolean open, FlowRecord flow) {
         // 512 bytes are more than any flow needs, including its listener and its target.
         if (bytes() > LIMIT - 512 || flows == MAX_FLOWS) {

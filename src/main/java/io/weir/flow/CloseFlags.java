@@ -18,10 +18,8 @@ public record CloseFlags(int bits) {
 
     static final int ALL = CLIENT_FIN | TARGET_FIN | RESET | DELETED | CLOSED_BY_TARGET;
 
-    /** No FIN or RST has been seen. This is always the value for UDP flows. */
     public static final CloseFlags NONE = new CloseFlags(0);
 
-    /** Extracts the FIN and RST bits from the flags of a flow in the data path. */
     public static CloseFlags among(int flags) {
         return (flags & ALL) == 0 ? NONE : new CloseFlags(flags & ALL);
     }

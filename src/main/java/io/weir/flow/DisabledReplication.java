@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Used if flow replication is disabled. Sends each peer a SILENCE frame, so that the peer drops its replicas of this
- * node's flows. Peers send a frame every second, and each frame is answered with another SILENCE: the first one may be
- * lost, and a peer forgets it when the peer declares this node dead.
+ * Used if flow replication is disabled. A SILENCE frame tells each peer to drop its replicas of this node's flows. The
+ * frame may be lost, and a peer forgets it after declaring this node dead. So SILENCE is repeated in response to the
+ * frames that peers send every second.
  */
 public final class DisabledReplication implements Replication {
 

@@ -100,7 +100,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer's clean shutdown. Its data path may keep running, so its flows are taken over only later. */
+    /** After a clean shutdown, the peer's data path may keep running, so its flows are taken over only later. */
     void left(NodeId peer, long now) {
         down(peer);
         orphans.absent(peer, now);
@@ -110,7 +110,6 @@ final class FlowExchange {
         incoming.values().forEach(peer -> peer.flows().configured());
     }
 
-    /** Compares checksums with all peers now, to verify the replicas on both sides. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
         outgoing.keySet().forEach(peer -> owners.incoming(peer).compareNow());
@@ -137,7 +136,7 @@ final class FlowExchange {
         }
     }
 
-    /** Runs periodic work. Call this after each batch of events and frames, and at the time given by {@link #due}. */
+    /** Call this after each batch of events and frames, and at the time given by {@link #due}. */
     void tick(long now) {
         checkLostEvents(now);
         boolean complete = outgoing.keySet().stream()
@@ -179,7 +178,7 @@ final class FlowExchange {
         }
     }
 
-    /** Resends all flows to every peer. Called when some of this node's flow events were lost. */
+    /** Called when some of this node's flow events were lost. */
     void lost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));
@@ -190,10 +189,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /**
-     * Starts or continues a scan of the flow table. Scans run periodically, and when a peer requests one. A requested
-     * scan replaces a periodic scan that is still running.
-     */
+    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a running periodic scan. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -212,7 +208,7 @@ final class FlowExchange {
         }
     }
 
-    /** Returns when {@link #tick} must run next. That is immediately if a scan of the flow table has work to do. */
+    /** Returns when {@link #tick} must run next. */
     long due(long now) {
         long due = sync.filter(TableSync::canStep).isPresent() ? now : now + IDLE_TICK_NANOS;
         for (OutgoingStream peer : outgoing.values()) {
@@ -221,7 +217,6 @@ final class FlowExchange {
         return due;
     }
 
-    /** Whether this node has replicas of all flows of all connected peers. */
     boolean isInSync() {
         return outgoing.keySet().stream().allMatch(peer -> owners.incoming(peer).isInSync());
     }

@@ -19,7 +19,6 @@ final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The number of low bits of a flow's hash that are reserved for its target and options. */
     private static final int DETAIL_BITS = 19;
 
     private static final long DETAIL_MASK = (1 << DETAIL_BITS) - 1;
@@ -66,14 +65,13 @@ final class FlowFingerprint {
         return (int) (fingerprint >>> 54);
     }
 
-    /** Whether two hashes belong to flows with the same protocol, client and VIP. The targets may differ. */
     static boolean same(long one, long other) {
         return identity(one) == identity(other);
     }
 
     /**
-     * Finds the last occurrence of each flow in an array of flow hashes, and returns those positions in ascending
-     * order. It uses its own hash table, because a Map would box millions of values.
+     * Returns the index of each flow's last occurrence, in ascending order. The hash table is hand-written, because a
+     * Map would box millions of values.
      */
     static int[] lastOfEach(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];

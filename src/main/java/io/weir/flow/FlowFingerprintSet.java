@@ -27,7 +27,6 @@ final class FlowFingerprintSet {
     /** An open-addressing hash table; 0 is a free slot. An entry's lowest bit is the mark for {@link #sweep}. */
     private Slots slots = new Slots(MIN_SLOTS);
 
-    /** The slots of the flows that the caller has {@linkplain #flag flagged}. */
     private BitSet flagged = new BitSet();
 
     private int size;
@@ -60,8 +59,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Loads the slots of the next hashes in parallel. Call this with each index of a loop over the hashes. It loads
-     * small groups, because the slots of a whole frame lie in more pages than the TLB holds.
+     * Warms the CPU cache with the table slots of the next few hashes. Call this in each iteration of a loop over the
+     * hashes. Loading all slots at once would touch more pages than the TLB holds.
      */
     void prefetch(long[] fingerprints, int index) {
         if ((index & PREFETCHED - 1) == 0) {
@@ -103,7 +102,7 @@ final class FlowFingerprintSet {
         }
     }
 
-    /** Flags flows of this set, until they are replaced or removed. The flags take one bit of heap per slot. */
+    /** A flow stays flagged until it is replaced or removed. The flags take one bit of heap per slot. */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);

@@ -9,10 +9,10 @@ import java.util.List;
  */
 sealed interface FlowFrame {
 
-    /** Returns the id of the replication stream. The id changes whenever the stream is restarted. */
+    /** The stream id changes whenever the replication stream is restarted. */
     int stream();
 
-    /** A frame that a node sends to replicate its own flows to a peer. */
+    /** Sent by the node that owns the flows. */
     sealed interface OwnerFrame extends FlowFrame {
 
         Head head();
@@ -23,7 +23,7 @@ sealed interface FlowFrame {
         }
     }
 
-    /** A frame that the receiver of replicated flows sends back to their sender. */
+    /** Sent by the node that stores the replicas. */
     sealed interface Answer extends FlowFrame {}
 
     /**

@@ -11,7 +11,6 @@ final class FlowFrameReader {
 
     private FlowFrameReader() {}
 
-    /** Whether the frame has an unknown version. Such frames are counted separately from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }

@@ -26,7 +26,6 @@ final class FlowFrameWriter {
      */
     static final byte VERSION = 2;
 
-    /** The frame version required to send a flow that has FIN or RST flags. */
     private static final int CLOSE_FLAGS_VERSION = 6;
 
     /** The newest frame version. It is required to send a flow that is translated between IPv4 and IPv6. */

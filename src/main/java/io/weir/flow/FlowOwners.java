@@ -13,7 +13,6 @@ record FlowOwners(
         Map<NodeId, OutgoingStream> outgoing,
         Map<NodeId, IncomingStream> incoming) {
 
-    /** Returns the stream from a peer, and creates it if there is none. */
     IncomingStream incoming(NodeId peer) {
         return incoming.computeIfAbsent(peer, _ -> new IncomingStream(peer, this, answer -> send(peer, answer)));
     }
@@ -26,7 +25,7 @@ record FlowOwners(
         outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
     }
 
-    /** Sends a new flow to all peers. {@code at} is the time at which the data path reported it. */
+    /** @param at the time at which the data path reported the flow */
     void opened(FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
@@ -39,8 +38,8 @@ record FlowOwners(
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs arrive out of order, so the flow
-     * may already have been reported as closed. Then nothing is sent, because the peers would recreate the flow.
+     * Events from different CPUs arrive out of order, so the flow may already have been reported as closed. Nothing is
+     * sent in that case, because the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (index.flows().containsAsIs(index.flows().of(flow))) {
@@ -83,18 +82,17 @@ record FlowOwners(
         return index.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer supports. A disconnected peer is assumed to support all. */
+    /** A disconnected peer is assumed to support every kind of flow. */
     FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.link.holds();
     }
 
-    /** Whether the peer supports the features that this flow uses on this node, such as source NAT. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return newestKindOf(peer).covers(index.kindOf(flow));
     }
 
-    /** Returns the flow's hash bucket on this node. Buckets differ between nodes, as each has its own hash key. */
+    /** A flow's hash bucket differs between nodes, because each node has its own hash key. */
     int ownBucket(FlowRecord flow) {
         return FlowFingerprint.bucket(index.flows().of(flow));
     }
@@ -115,7 +113,6 @@ record FlowOwners(
         outgoing(peer).ifPresent(stream -> stream.resend(buckets));
     }
 
-    /** Finds a peer other than {@code owner} that has reported exactly this flow, with the same target. */
     Optional<NodeId> otherOwner(NodeId owner, FlowRecord flow) {
         return incoming.entrySet().stream()
                 .filter(other -> !other.getKey().equals(owner)
@@ -124,7 +121,6 @@ record FlowOwners(
                 .findFirst();
     }
 
-    /** Asks each peer except {@code owner} to resend its own version of this flow, if it has one. */
     void requestFromOthers(NodeId owner, FlowRecord flow) {
         incoming.forEach((other, stream) -> {
             if (!other.equals(owner)) {

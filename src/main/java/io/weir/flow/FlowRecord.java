@@ -90,7 +90,6 @@ public record FlowRecord(
                 closeFlags);
     }
 
-    /** Whether NAT translates the flow between IPv4 and IPv6. */
     public boolean crossesFamilies() {
         return source.isPresent()
                 && target.address().family() != client.address().family();

@@ -47,7 +47,6 @@ public final class Frames {
         }
     }
 
-    /** Reads a count (2 bytes) and that many elements. */
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
         // The count is untrusted, so allocate only for as many 7-byte elements as fit into the rest of the frame.
@@ -58,21 +57,18 @@ public final class Frames {
         return elements;
     }
 
-    /** Reads one byte of flags, and rejects it if any bit outside {@code known} is set. */
     public static int flags(ByteBuffer in, int known) {
         int flags = in.get();
         require((flags & ~known) == 0, "unknown flags");
         return flags;
     }
 
-    /** Reads a length (1 byte) and that many bytes. */
     public static byte[] bytes(ByteBuffer in) {
         byte[] bytes = new byte[in.get() & 0xff];
         in.get(bytes);
         return bytes;
     }
 
-    /** Reads a length (1 byte) and that many bytes of UTF-8. */
     public static String text(ByteBuffer in, int maxBytes) {
         byte[] bytes = bytes(in);
         require(bytes.length <= maxBytes, "text is too long");

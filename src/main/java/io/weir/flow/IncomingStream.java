@@ -44,7 +44,6 @@ final class IncomingStream {
     private boolean asking;
     private OptionalLong restartRequestedAt = OptionalLong.empty();
 
-    // Statistics that ReplicationStatus reports.
     long bytesReceived;
     long repairs;
     long restarts;
@@ -61,7 +60,6 @@ final class IncomingStream {
         return flows;
     }
 
-    /** Whether the peer has sent all of its flows, and its latest checksum matched this node's copy. */
     boolean isInSync() {
         return checksumMatches && hasAllFlows();
     }
@@ -71,7 +69,7 @@ final class IncomingStream {
         return isInSync() && state != State.REPAIRING && !flows.lacksFlows();
     }
 
-    /** Handles a reconnect: resets the network delay estimate, and resends the last ACK in case it was lost. */
+    /** After a reconnect, the last ACK is sent again, because it may have been lost. */
     void up() {
         delay = new TransitDelay();
         if (state != State.LOST && applied > 0) {
@@ -200,7 +198,6 @@ final class IncomingStream {
         }
     }
 
-    /** Whether the peer has sent all of its flows, or has disabled replication. */
     boolean hasAllFlows() {
         return state == State.LIVE || state == State.REPAIRING || state == State.SILENT;
     }
@@ -220,7 +217,6 @@ final class IncomingStream {
         sendRestartRequest(stream, now);
     }
 
-    /** Asks the peer to start a new stream. At most one request is sent per second. */
     private void sendRestartRequest(int lostStream, long now) {
         if (restartRequestedAt.isEmpty() || now - restartRequestedAt.getAsLong() >= RESTART_RETRY_NANOS) {
             restartRequestedAt = OptionalLong.of(now);
@@ -228,7 +224,6 @@ final class IncomingStream {
         }
     }
 
-    /** Asks the peer to resend flows whose replicas are missing or wrong. Flows are requested by hash bucket. */
     void tick(long now) {
         if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
             return;

@@ -24,7 +24,6 @@ final class LagHistogram {
         current[(int) Math.min(Math.ceil(steps), STEPS - 1)] += events;
     }
 
-    /** Returns the given quantile (0 to 1) of the lag, or zero if there were no recent events. */
     Duration quantile(double share, long now) {
         rotate(now);
         double wanted =

@@ -45,17 +45,18 @@ final class OrphanedFlows {
         this.owners = owners;
     }
 
-    /** Marks a peer as absent. Its flows are taken over only after a delay, because the peer may return. */
+    /** The peer's flows are taken over only after a delay, because the peer may return. */
     void absent(NodeId owner, long now) {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** Takes over this node's share of a dead peer's flows. {@code survivors} need not include this node. */
+    /** @param survivors the live nodes, with or without this node */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The dead node may not have taken over its share of this earlier absentee's flows yet.
+                // The node that just died may not have taken over its share of the flows of "other", so divide them
+                // again.
                 claim(other, survivors);
             }
         });
@@ -71,7 +72,6 @@ final class OrphanedFlows {
         absentees.remove(owner);
     }
 
-    /** Takes over the flows of absent peers whose waiting time has expired. */
     void tick(Collection<NodeId> peers, long now) {
         for (NodeId owner : List.copyOf(absentees.keySet())) {
             Absentee absentee = Objects.requireNonNull(absentees.get(owner));

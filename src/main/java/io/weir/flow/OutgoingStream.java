@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class OutgoingStream {
 
-    /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
+    /** Enough for ten seconds at 10,000 flow events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
     /** A flow table scan pauses while this many frames are unacknowledged. This keeps scans from delaying events. */
@@ -78,7 +78,6 @@ final class OutgoingStream {
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
-    // Statistics that are reported in ReplicationStatus.
     int inFlightBytes;
     long bytesSent;
     long restarts;
@@ -99,12 +98,11 @@ final class OutgoingStream {
         sendHello(now);
     }
 
-    /** Whether all flows have been sent; some may not be acknowledged yet. */
+    /** Some of the sent flows may not be acknowledged yet. */
     boolean hasSentAll() {
         return state == State.LIVE || state == State.REPAIRING;
     }
 
-    /** Whether the peer has acknowledged the whole initial sync, which means that it has stored this node's flows. */
     boolean isSyncAcknowledged() {
         return hasSentAll() && (inFlight.isEmpty() || inFlight.getFirst().number() - syncEnd > 0);
     }
@@ -118,7 +116,7 @@ final class OutgoingStream {
         return own.hidden() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
 
-    /** Queues the opening or closing of a flow. {@code at} is the time at which the data path reported it. */
+    /** @param at the time at which the data path reported the change */
     void change(boolean open, FlowRecord flow, long at, long now) {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
@@ -132,7 +130,7 @@ final class OutgoingStream {
         }
     }
 
-    /** Adds a flow to the current frame. Returns false if the send queue overflowed and the stream was restarted. */
+    /** Returns false if the send queue overflowed and the stream was restarted. */
     private boolean add(boolean open, FlowRecord original, long now) {
         FlowRecord flow = link.readsCloseFlags() ? original : original.withCloseFlags(CloseFlags.NONE);
         if (batch.isEmpty()) {
@@ -148,14 +146,12 @@ final class OutgoingStream {
         return state != State.HELLO_SENT && batch.add(open, flow);
     }
 
-    /** Schedules the flows in these hash buckets to be sent again by the next scan of the flow table. */
     void resend(BitSet buckets) {
         if (hasSentAll()) {
             requested.or(buckets);
         }
     }
 
-    /** Returns the hash buckets whose flows the next scan of the flow table must send to this peer. */
     BitSet requestedBuckets() {
         return switch (state) {
             case WAITING -> OwnFlowIndex.ALL;
@@ -164,7 +160,6 @@ final class OutgoingStream {
         };
     }
 
-    /** Called when a scan of the flow table starts. Tells the peer which hash buckets of flows it will receive. */
     void begin(long now) {
         scannedBuckets = requestedBuckets();
         requested = new BitSet();
@@ -190,7 +185,6 @@ final class OutgoingStream {
         }
     }
 
-    /** Tells the peer that the scan of the flow table is complete, and sends a checksum of all flows. */
     void end(long now) {
         flush(now);
         enqueue(new FlowFrame.End(head(now), own.digest()), now);
@@ -203,7 +197,6 @@ final class OutgoingStream {
         }
     }
 
-    /** Sends pending flow events, and repeats HELLO or sends a checksum when their timers expire. */
     void tick(long now) {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
@@ -227,7 +220,6 @@ final class OutgoingStream {
         return batchEvents > 0 ? LINGER_NANOS : SCAN_LINGER_NANOS;
     }
 
-    /** Sends a checksum of all flows now, unless a sync or a resend is still in progress. */
     void sendDigest(long now) {
         if (state == State.LIVE) {
             lastSum = now;
@@ -285,7 +277,6 @@ final class OutgoingStream {
         sendHello(now);
     }
 
-    /** Drops all queued frames. */
     void close() {
         state = State.HELLO_SENT;
         number = 0;

@@ -21,7 +21,7 @@ final class OwnFlowIndex {
     /** The flows that an older peer may not support, by kind. The checksums for such a peer must leave them out. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */
+    /** This is a field to avoid allocating a lambda per flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */
@@ -56,7 +56,7 @@ final class OwnFlowIndex {
         return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
-    /** Looks up this node's flow with the same addresses and ports, and returns its kind. PLAIN if there is none. */
+    /** Returns the kind of this node's own flow that has the same addresses and ports. */
     FlowKind kindOf(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         return special.entrySet().stream()
@@ -72,7 +72,6 @@ final class OwnFlowIndex {
         special.values().forEach(FlowFingerprintSet::begin);
     }
 
-    /** Adds a flow, replacing any flow with the same addresses and ports. */
     void put(FlowRecord flow, long fingerprint) {
         flows.put(fingerprint);
         removeSpecial(fingerprint);
@@ -110,7 +109,6 @@ final class OwnFlowIndex {
                     .map(Map.Entry::getValue);
         }
 
-        /** Counts the flows that are not sent to the peer, because its version does not support them. */
         int hidden() {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }

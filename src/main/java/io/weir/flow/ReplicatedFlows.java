@@ -29,9 +29,9 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * Decides who keeps a flow if both this node and the peer forward it. This node gives the flow up if the flow has
-     * been idle here for at least this much longer than on the peer. The nodes compare idle times in whole seconds, and
-     * repeat the comparison at growing intervals.
+     * Decides who keeps a flow that both this node and the peer claim to own. This node gives the flow up if its own
+     * idle time exceeds the peer's idle time by this margin. Idle times are compared in whole seconds. The comparison
+     * is repeated at growing intervals.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -105,12 +105,11 @@ final class ReplicatedFlows {
         return capacity > Long.MAX_VALUE / CAPACITY_FACTOR ? capacity : CAPACITY_FACTOR * capacity;
     }
 
-    /** Whether the peer has reported exactly this flow, including the same target and forwarding details. */
     boolean containsAsIs(FlowRecord flow) {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /** Handles the peer's death. Forgets its reports, but leaves the replicas in the kernel for a takeover. */
+    /** The dead peer's replicas stay in the kernel, so that this node can take the flows over. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
@@ -126,7 +125,6 @@ final class ReplicatedFlows {
         dropUnreported(false);
     }
 
-    /** Handles the start of a replication stream, in which the peer will send all of its flows. */
     void onHello(FlowFrame.Hello hello) {
         table = hello.table();
         if (shadows.count(owner) == 0) {
@@ -142,7 +140,6 @@ final class ReplicatedFlows {
         overfull = false;
     }
 
-    /** Handles the peer's announcement that it will now send all flows in these hash buckets. */
     void onBegin(BitSet buckets) {
         announced = buckets;
         requests.granted(buckets);
@@ -151,8 +148,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Called when the peer has sent all of its flows in the hash buckets given to {@link #onBegin}. Forgets the flows
-     * in those buckets that were not resent. {@code all} is true if the transfer covered every bucket.
+     * Ends a transfer from the peer. In the transferred hash buckets, flows that were not resent are forgotten.
+     *
+     * @param all whether the transfer covered every bucket
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -170,10 +168,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /**
-     * Asks this peer to resend a flow, if this peer has reported it. The flow's replica may be lost: a flow from
-     * another peer overwrites the replica if both flows have the same addresses and ports.
-     */
+    /** Restores a replica that may have been overwritten by another peer's flow with the same addresses and ports. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -181,12 +176,11 @@ final class ReplicatedFlows {
         }
     }
 
-    /** Requests the flows again whose proxy or target was unknown. Called after a configuration change. */
+    /** After a configuration change, asks the peer to resend the flows whose proxy or target was unknown here. */
     void configured() {
         requests.differing(flows.unflag(OwnFlowIndex.ALL));
     }
 
-    /** Whether any of the peer's flows could not be stored here, or has a proxy or target unknown to this node. */
     boolean lacksFlows() {
         return requests.lacksFlows() || flows.hasFlagged();
     }
@@ -196,7 +190,6 @@ final class ReplicatedFlows {
         owners.resend(owner, requests.settle(now));
     }
 
-    /** Returns the hash buckets whose flows should be requested from the peer now. */
     BitSet due(long now) {
         long capacity = shadows.capacity();
         return requests.due(now, shadows.size() < capacity - capacity / FREE_PART);
@@ -258,7 +251,7 @@ final class ReplicatedFlows {
         return shadows.table(owner).orElse(table) != table;
     }
 
-    /** Applies the peer's opened and closed flows. {@code delayMillis} is the time that they spent in transit. */
+    /** @param delayMillis the time that the changes spent in transit */
     void apply(List<Change> changes, long delayMillis, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
@@ -295,8 +288,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies a FIN or RST that the batch reports before the flow's end at {@code index}. {@link #apply} uses only the
-     * last change of each flow, so this node's own copy of the flow would otherwise stay open.
+     * {@link #apply} uses only the last change of each flow, and so skips a FIN or RST that precedes a close event.
+     * This method applies the skipped change. Otherwise this node's own copy of the flow would stay open.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -354,8 +347,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // Both nodes still forward the kept flows, so request those flows again later to decide on one owner. Skip a
-        // flow if the peer cannot store a replica of it, because the peer would never give that flow up.
+        // This node and the peer both claim the flows in result.kept(). Request them again later to decide on one
+        // owner. Skip a flow if the peer cannot store a replica of it, because the peer would never give it up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -10,18 +10,18 @@ public interface Replication {
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */
     Duration ABSENCE = Duration.ofSeconds(30);
 
-    /** Reports that a link to a peer is up. The link replaces any earlier link to the same peer. */
+    /** The link replaces any earlier link to the same peer. */
     void up(PeerLink link);
 
-    /** Delivers the next frame from a peer. Blocks while the input queue is full, which slows the peer down. */
+    /** Blocks while the input queue is full, which slows the peer down. */
     void frame(NodeId peer, byte[] frame);
 
-    /** Reports that the link to a peer is down. The peer itself may still be alive. */
+    /** Only the link is down. The peer itself may still be alive. */
     void down(NodeId peer);
 
     /** Reports that a peer has shut down cleanly. The peer may return, and its data path may keep forwarding. */
     void left(NodeId peer);
 
-    /** Reports that a peer is dead. {@code survivors} are the live nodes, including this one. */
+    /** @param survivors the live nodes, including this one */
     void dead(NodeId peer, Set<NodeId> survivors);
 }

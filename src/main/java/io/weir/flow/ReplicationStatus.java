@@ -36,7 +36,6 @@ public record ReplicationStatus(
 
     public static final ReplicationStatus NONE = unshared(0);
 
-    /** The status of a node that neither sends its flows to peers nor receives theirs. */
     public static ReplicationStatus unshared(long carried) {
         return new ReplicationStatus(Map.of(), true, 0, 0, 0, carried, Duration.ZERO, Duration.ZERO, 0, 0);
     }
@@ -71,12 +70,11 @@ public record ReplicationStatus(
             long kept,
             long unknown) {}
 
-    /** Whether this node has replicas of all the flows that this live peer owns. */
     public boolean isInSync(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::inSync).orElse(capacity == 0);
     }
 
-    /** Returns the number of a peer's flows that are replicated on this node, even if the peer is dead. */
+    /** Counts the local replicas of a peer's flows, even if the peer is dead. */
     public long shadowsOf(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::shadows).orElse(0L);
     }

@@ -29,7 +29,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** The event queue's capacity (about 10 MB): enough for one second at 16,000 connections/s with 4 events each. */
+    /** Holds one second of events at 16,000 connections/s with 4 events each. A full queue takes about 10 MB. */
     private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
@@ -67,7 +67,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return replication;
     }
 
-    /** Returns the replication status, which may be up to 200 ms old. */
+    /** The status may be up to 200 ms old. */
     public ReplicationStatus status() {
         return status;
     }
@@ -244,7 +244,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if the error repeats
     }
 
-    /** Stops replication. The replicas of the peers' flows stay in the kernel. */
+    /** The replicas of the peers' flows stay in the kernel. */
     @Override
     public void close() {
         closed = true;

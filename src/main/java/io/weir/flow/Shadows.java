@@ -28,7 +28,7 @@ public interface Shadows {
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
-    /** Removes the replicas of these flows. A replica is removed only if it belongs to {@code owner}. */
+    /** A replica is removed only if it belongs to {@code owner}. */
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
@@ -62,10 +62,8 @@ public interface Shadows {
     /** Records the id of a peer's flow table. Call this before storing the peer's first replicated flow. */
     void noteTable(NodeId owner, long table);
 
-    /** Returns the number of flows that are replicated from this peer. */
     long count(NodeId owner);
 
-    /** Returns the number of flows that are replicated from all peers. */
     long size();
 
     long capacity();

@@ -27,7 +27,7 @@ final class TableSync implements AutoCloseable {
         this.lastBatchAt = now;
     }
 
-    /** Sends the next batch of flows, if every peer's send window has space. Returns false once the scan is done. */
+    /** Returns false once the scan is done. */
     boolean step(long now) {
         peers.removeIf(peer -> !peer.isSyncing());
         if (!canStep()) {
@@ -56,7 +56,6 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
-    /** Whether this scan sends flows to no peer. The scan then only corrects the {@link OwnFlowIndex}. */
     boolean hasNoPeers() {
         return peers.isEmpty();
     }

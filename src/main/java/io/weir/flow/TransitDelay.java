@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * A shorter delay need not be added to a flow's age, which saves a copy of the flow record. This is safe, because
-     * the data path compares ages with a tolerance of 500 ms.
+     * Delays below this limit are not added to a flow's age, which avoids copying the flow record. This is safe,
+     * because the data path compares ages with a tolerance of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -53,7 +53,6 @@ final class VipMoves {
         }
     }
 
-    /** Records that the network has just started to route these addresses to this host. */
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
         // The old and the new node may both have kept a flow, if both saw its last packets at about the same time. So
@@ -78,7 +77,7 @@ final class VipMoves {
         }
     }
 
-    /** A closed flow is not taken over, or both its old node and this node would log it. */
+    /** Closed flows are excluded. If this node took them over, both the old owner and this node would log them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

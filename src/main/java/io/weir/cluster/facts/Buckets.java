@@ -22,12 +22,11 @@ final class Buckets {
         return (int) (keyFingerprint >>> 58);
     }
 
-    /** Adds an element to the digest, or removes the element if it is already present. */
     void toggle(int bucket, long fingerprint) {
         fingerprints[bucket] ^= fingerprint;
     }
 
-    /** Compares two digests, and returns a mask with one bit set for each bucket that differs. */
+    /** Returns a mask with one bit set for each bucket that differs. */
     long difference(Buckets other) {
         long mask = 0;
         for (int i = 0; i < COUNT; i++) {
@@ -54,7 +53,6 @@ final class Buckets {
         return Arrays.hashCode(fingerprints);
     }
 
-    /** Returns a 64-bit hash of the bytes. The upper bits of the hash select the bucket. */
     static long fingerprint(byte[] bytes, int length) {
         return Fnv1a.mix(Fnv1a.hash(bytes, length));
     }

@@ -29,28 +29,23 @@ final class CheckAssignment {
     private Map<ProxyTarget, HealthCheck> checks = Map.of();
     private long fingerprint = NOT_SHARED;
 
-    /** The hash of each live peer's health check configuration, as reported by that peer. */
     private final Map<NodeId, Long> peers = new TreeMap<>();
 
     private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
 
-    /**
-     * @param checkers the number of nodes that check each target; empty means all
-     * @param onReassigned called when the result of {@link #elsewhere} has changed
-     */
     CheckAssignment(NodeId self, OptionalInt checkers, Runnable onReassigned) {
         this.self = self;
         this.checkers = checkers;
         this.onReassigned = onReassigned;
     }
 
-    /** Sets how many nodes check each target. Returns whether the configuration hash ({@link #fingerprint}) changed. */
+    /** Returns whether {@link #fingerprint} changed. */
     boolean setCheckers(OptionalInt count) {
         checkers = count;
         return updateFingerprint();
     }
 
-    /** Sets the health checks of all targets. Returns whether the configuration hash ({@link #fingerprint}) changed. */
+    /** Returns whether {@link #fingerprint} changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> all) {
         checks = Map.copyOf(all);
         return updateFingerprint();
@@ -68,7 +63,7 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes a target and its health check as text, because {@code hashCode()} differs between processes. */
+    /** Hashes a text form, because {@code hashCode()} differs between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
@@ -112,7 +107,6 @@ final class CheckAssignment {
         }
     }
 
-    /** Returns this node and the peers with which it divides the health checks. */
     private Set<NodeId> nodes() {
         Set<NodeId> nodes = new TreeSet<>(Set.of(self));
         peers.forEach((peer, other) -> {
@@ -123,7 +117,7 @@ final class CheckAssignment {
         return nodes;
     }
 
-    /** Returns how much later than a peer this node may see a target recover, as nodes check at different moments. */
+    /** Nodes check at different moments. Returns the longest time that this node needs to see a target recover. */
     long recoveryMs(ProxyTarget target) {
         HealthCheck check = checks.get(target);
         if (check == null) {
@@ -136,12 +130,11 @@ final class CheckAssignment {
         return allChecks.plus(check.timeout()).toMillis();
     }
 
-    /** Maps each target that this node does not check to the peers that do check it. */
     Map<ProxyTarget, Set<NodeId>> elsewhere() {
         return elsewhere;
     }
 
-    /** Whether a live peer runs health checks on a target. Also returns true if this node cannot tell. */
+    /** Also returns true if this node cannot tell whether the peer checks the target. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodes();
         return !checks.containsKey(target)

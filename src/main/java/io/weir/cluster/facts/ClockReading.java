@@ -1,4 +1,4 @@
 package io.weir.cluster.facts;
 
-/** A host's monotonic clock ({@code now}) and its Unix time ({@code wall}), which may jump. Both are in ms. */
+/** A host's clocks in milliseconds: {@code now} is monotonic, and {@code wall} is Unix time, which may jump. */
 public record ClockReading(long now, long wall) {}

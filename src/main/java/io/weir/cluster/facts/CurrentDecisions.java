@@ -22,7 +22,6 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists the decisions of these kinds, except for drains and open circuit breakers that the cluster knows. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -60,9 +59,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuit breakers and health overrides to facts that can be sent to peers.
-     * Each fact gets the oldest possible timestamp, so that any change on a peer wins over it. For example, a peer may
-     * have cancelled a drain while this node was down.
+     * Gives the operator's decisions the oldest possible timestamp, so that any change on a peer overrides them. For
+     * example, a peer may have cancelled a drain while this node was down.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

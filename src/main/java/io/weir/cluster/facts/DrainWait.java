@@ -34,7 +34,7 @@ public final class DrainWait {
     /** After a peer dies, a drain waits at least this long, so that other nodes can take over the peer's flows. */
     static final long MIN_HOLD_MS = 10_000;
 
-    /** The remaining connections in a target's current drain. Counts for its earlier drains are ignored. */
+    /** The open connections during one drain of a target. The drain is identified by its start time. */
     private static final class Counts {
         private final HybridTime drain;
         private final Map<NodeId, Long> peers = new TreeMap<>();
@@ -77,19 +77,18 @@ public final class DrainWait {
     }
 
     /**
-     * Sets the interval at which the connections of a draining target are counted. After a peer dies, a drain waits at
-     * least two intervals. This gives the other nodes time to count the flows that they take over from the peer.
+     * After a peer dies, a drain waits at least two counting intervals. This gives the other nodes time to count the
+     * flows that they take over from the peer.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** Sets a predicate that tells whether an absent peer still has flows that no other node has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         hasUnclaimedFlows = held;
     }
 
-    /** Restores the drains after a restart. The drains wait for each of {@code peers} to rejoin, up to a timeout. */
+    /** After this node restarts, its drains wait for each of {@code peers} to rejoin, up to a timeout. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -100,7 +99,7 @@ public final class DrainWait {
         }
     }
 
-    /** Adds a peer that joined or restarted. Until it reports otherwise, it is assumed to take part in drains. */
+    /** A new peer is assumed to take part in drains until it reports otherwise. */
     void up(NodeId id) {
         living.put(id, true);
         departed.remove(id);
@@ -118,7 +117,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** After a clean shutdown, the flows are taken over {@link Replication#ABSENCE} later, so a drain waits longer. */
+    /** If a peer shuts down cleanly, other nodes take over its flows only after {@link Replication#ABSENCE}. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -149,7 +148,6 @@ public final class DrainWait {
         });
     }
 
-    /** Tracks a target's drain. If the target is not configured here, reports 0 connections to the peers. */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
         Counts counts = targets.get(target);
         if (!drain.isDrained()) {
@@ -162,7 +160,6 @@ public final class DrainWait {
         }
     }
 
-    /** Records this node's remaining connections to each draining target, and sends the counts to the peers. */
     public void counted(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)

@@ -16,7 +16,7 @@ final class FactCounters {
     private long malformed;
     private long otherVersion;
 
-    /** Passes a frame to the handler, unless its version is unknown. Returns false if the frame is malformed. */
+    /** Returns false if the frame is malformed. */
     boolean read(byte[] frame, Consumer<FactFrame> handler) {
         if (FactReader.isOfAnotherVersion(frame)) {
             otherVersion++;

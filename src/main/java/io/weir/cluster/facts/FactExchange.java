@@ -46,7 +46,6 @@ public final class FactExchange {
     private Set<Kind> shared;
     private long nextExchange;
 
-    /** When to resend the results of failed health checks to the peers. Set when health sharing is re-enabled. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -98,7 +97,7 @@ public final class FactExchange {
         drains.restore(draining, conditions, clock.now());
     }
 
-    /** Returns the target state to save across a restart. Health is omitted, because targets are checked again. */
+    /** Health is not saved across a restart, because the targets are checked again. */
     public Map<FactKey, SharedFact> persistentFacts() {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
@@ -114,7 +113,6 @@ public final class FactExchange {
         peers.start(clock.now());
     }
 
-    /** Sends this node's health, circuit and drain decisions to the peers, if they change the shared state. */
     public void decided(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> current = new TreeMap<>();
@@ -131,7 +129,7 @@ public final class FactExchange {
         learned(current); // tell the engine the cluster's state, which may differ from the local decisions
     }
 
-    /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
+    /** An empty value removes the operator's health override of that target. */
     public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
         if (!shared.contains(Kind.FORCED)) {
             return;
@@ -182,9 +180,8 @@ public final class FactExchange {
     }
 
     /**
-     * Sets which kinds of target state (health, circuits, drains) are shared. If a kind is shared, this node sends its
-     * own state and applies the peers' state. Otherwise it discards the peers' state, and the peers stop using this
-     * node's check results or waiting for its connections.
+     * Sets which kinds of target state are shared. If sharing of a kind stops, this node and its peers discard each
+     * other's state of that kind.
      *
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
@@ -237,7 +234,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to report healthy targets to peers. Peers need these reports if the nodes divide the checks. */
+    /** Peers need reports about healthy targets only if the nodes divide the health checks among themselves. */
     private boolean reportsHealthy() {
         return trust.assignment.isShared() && peers.isReady();
     }
@@ -255,21 +252,19 @@ public final class FactExchange {
         drains.up(id);
     }
 
-    /** Removes a dead peer. Its health reports are no longer trusted, and other nodes may take over its flows. */
     public void died(NodeId id, ClockReading clock) {
         drains.died(id, clock.now());
         peers.gone(id);
         trust.gone(id);
     }
 
-    /** Removes a peer that shut down cleanly. Other nodes take over its connections unless it comes back soon. */
     public void left(NodeId id, ClockReading clock) {
         drains.left(id, clock.now());
         peers.gone(id);
         trust.gone(id);
     }
 
-    /** Runs the periodic work. Call this several times a second. */
+    /** Call this several times a second. */
     public void tick(ClockReading clock) {
         peers.askSilent(clock.now());
         drains.tick(clock.now());
@@ -283,7 +278,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // The peers ignored this node's check results until they learned that it shares health again.
+            // The peers have now learned that this node shares health again. Until now, they ignored its results.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -301,7 +296,7 @@ public final class FactExchange {
         return peers.all();
     }
 
-    /** Handles received gossip. Returns false if the frame is malformed. */
+    /** Returns false if the frame is malformed. */
     public boolean gossiped(byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (content instanceof FactFrame.Facts facts) {
@@ -310,7 +305,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame. Returns false if it is malformed. Ignores nodes that have not joined yet; they will retry. */
+    /** Returns false if the frame is malformed. A sender that has not joined yet is ignored, and will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

@@ -18,16 +18,14 @@ import java.util.random.RandomGenerator;
  */
 final class FactPeers {
 
-    /** A starting node that finds no peer reports itself as ready after this time. */
     private static final long ALONE_MS = 3_000;
 
-    /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
+    /** Gossip frames are small, because they are sent repeatedly and to many nodes. */
     private static final int GOSSIP_BYTES = 8_000;
 
     /** With more peers than this, changes spread only by gossip. Sending them directly to each peer costs too much. */
     private static final int DIRECT_SEND_LIMIT = 16;
 
-    /** The retry interval for a synchronization request that a peer has not answered. */
     private static final long RETRY_MS = 1_000;
 
     private static final class Peer {
@@ -44,7 +42,6 @@ final class FactPeers {
     private long startedAt;
     private boolean ready;
 
-    /** @param digestAt creates this node's synchronization request for the given time */
     FactPeers(FactNetwork network, FactStore store, FactCounters counters, LongFunction<FactFrame.Digest> digestAt) {
         this.network = network;
         this.store = store;
@@ -116,7 +113,6 @@ final class FactPeers {
         all().forEach(peer -> ask(peer, now));
     }
 
-    /** Tells all peers that this node's health check configuration has changed. */
     void announceChecks(long now) {
         peers.values().forEach(peer -> peer.informed = false);
         all().forEach(peer -> ask(peer, now));

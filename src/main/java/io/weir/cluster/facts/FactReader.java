@@ -25,7 +25,6 @@ record FactReader(ByteBuffer in) {
 
     private static final SharedFact.Kind[] KINDS = SharedFact.Kind.values();
 
-    /** Whether the frame has an unknown version. Such frames are counted separately from malformed ones. */
     static boolean isOfAnotherVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }

@@ -25,7 +25,6 @@ import java.util.function.Predicate;
  */
 final class FactStore {
 
-    /** The maximum number of entries for targets that are not configured on this node. */
     static final int UNCONFIGURED_LIMIT = 4096;
 
     private static final int STALE_AFTER = 6;
@@ -60,7 +59,6 @@ final class FactStore {
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
 
-    /** The number of facts that were dropped because of {@link #UNCONFIGURED_LIMIT}. */
     long noRoom;
 
     /** @param interval the time between two synchronizations with a peer; expiry times are multiples of it */
@@ -84,7 +82,6 @@ final class FactStore {
         return configured.contains(target);
     }
 
-    /** Merges a fact into the store. {@code ageMs} is the fact's age, as defined in the class comment. */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
         if (entry == null && !isConfigured(key.target())) {
@@ -113,7 +110,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** Replaces the set of configured targets. Returns the stored facts about the targets that are new in the set. */
+    /** Returns the stored facts about the targets that were not configured before. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
@@ -164,7 +161,6 @@ final class FactStore {
         return buckets.copy();
     }
 
-    /** Returns the unexpired facts in the hash buckets that {@code mask} selects. Bit n selects bucket n. */
     List<AgedFact> in(long mask, long now) {
         return entries.values().stream()
                 .filter(entry -> entry.shared && (mask >>> entry.bucket & 1) != 0)

@@ -29,13 +29,11 @@ import java.util.regex.Pattern;
  */
 record FactWriter(ByteBuffer out) {
 
-    /** The version of all frames that do not need {@link #EXTENDED_VERSION}. */
     static final int BASE_VERSION = 2;
 
     /** The version of frames with health overrides or health check results. Older nodes drop these frames. */
     static final int EXTENDED_VERSION = 3;
 
-    /** Maximum frame size in bytes, safely below 64 KB. */
     static final int MAX_FRAME_BYTES = 60_000;
 
     static final int FACTS = 1;
@@ -45,10 +43,9 @@ record FactWriter(ByteBuffer out) {
     static final int COUNTS = 5;
     static final int RESULTS = 6;
 
-    /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /** The maximum size of a list entry, with room for 64-byte names, an address, two timestamps and an error text. */
+    /** Has room for 64-byte names, an address, two timestamps and an error text. */
     private static final int MAX_ENTRY_BYTES = 800;
 
     private static final int HEAD = 4;
@@ -58,7 +55,6 @@ record FactWriter(ByteBuffer out) {
         this(ByteBuffer.allocate(capacity));
     }
 
-    /** Writes as many frames as needed, each of at most about {@code maxBytes} bytes. */
     static List<byte[]> facts(List<AgedFact> facts, int maxBytes) {
         Predicate<AgedFact> isForced = aged -> aged.fact() instanceof SharedFact.Forced;
         List<byte[]> frames =
@@ -68,7 +64,7 @@ record FactWriter(ByteBuffer out) {
         return frames;
     }
 
-    /** Encodes at least one and at most {@link HealthConflicts#LIMIT} health check results as one frame. */
+    /** @param results at least one and at most {@link HealthConflicts#LIMIT} results */
     static byte[] results(List<Decision.Checked> results) {
         return withExtendedVersion(
                 list(RESULTS, results, MAX_FRAME_BYTES, FactWriter::result).getFirst());
@@ -109,7 +105,7 @@ record FactWriter(ByteBuffer out) {
         return head(type, 2 + Long.BYTES).out.putLong(value).array();
     }
 
-    /** Hashes a fact and its key in their wire format, so that all nodes compute the same hash. */
+    /** Hashes the wire format, so that all nodes compute the same hash. */
     static long fingerprint(FactKey key, SharedFact fact) {
         FactWriter writer = new FactWriter(MAX_ENTRY_BYTES);
         writer.key(key);
@@ -212,7 +208,6 @@ record FactWriter(ByteBuffer out) {
         Frames.putText(out, time.node().name());
     }
 
-    /** Writes the flags as one byte, with the first flag in the lowest bit. */
     private void flags(boolean... flags) {
         int bits = 0;
         for (int i = 0; i < flags.length; i++) {
@@ -221,10 +216,7 @@ record FactWriter(ByteBuffer out) {
         out.put((byte) bits);
     }
 
-    /**
-     * Converts a text to one line and truncates it to the length that a frame allows. The sender stores the shortened
-     * text too, so that all nodes have the same value.
-     */
+    /** The sender of a text must store this shortened form too, so that all nodes have the same value. */
     static String shortened(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");
         while (line.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {

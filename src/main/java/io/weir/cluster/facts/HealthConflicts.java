@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 final class HealthConflicts {
 
-    /** The maximum number of conflicting check results that a node sends, chosen so that they fit into one frame. */
+    /** This many check results always fit into one frame. */
     static final int LIMIT = 64;
 
     private static final long INTERVAL_MS = 1_000;
@@ -44,7 +44,6 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** Returns a frame for the peers with this node's conflicting check results, at most once a second. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();
@@ -64,7 +63,6 @@ final class HealthConflicts {
         return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
     }
 
-    /** Returns this node's failed health checks of targets that the cluster considers healthy. */
     List<Decision> overruledFailures() {
         return conflictingResults().filter(result -> !result.healthy()).collect(Collectors.toList());
     }
@@ -73,7 +71,6 @@ final class HealthConflicts {
         return local.results(result -> conflictingFact(result).isPresent());
     }
 
-    /** Returns the cluster's health value if it contradicts this check result and was not set by an operator. */
     private Optional<SharedFact.Health> conflictingFact(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                 .map(SharedFact.Health.class::cast)

@@ -33,7 +33,6 @@ final class HealthTrust {
     private final FactListener listener;
     private boolean isHealthShared;
 
-    /** The peers that have disabled sharing of health results. Their earlier reports are no longer trusted. */
     private final Set<NodeId> notSharing = new TreeSet<>();
 
     HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, FactListener listener) {
@@ -45,13 +44,12 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Applies new settings, and returns whether the hash of the health check configuration has changed. */
+    /** Returns whether the hash of the health check configuration has changed. */
     boolean configure(Sync sync) {
         isHealthShared = sync.health();
         return assignment.setCheckers(sync.checkers());
     }
 
-    /** Forgets the health check configuration of a peer that died or restarted. */
     void forget(NodeId peer) {
         notSharing.remove(peer);
         assignment.forget(peer);
@@ -88,12 +86,10 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Whether to send a decision to the peers. A check result is not sent if other nodes check that target. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }
 
-    /** Whether a health report comes from an operator, or from a live node that still keeps the report up to date. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
@@ -102,9 +98,8 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health reports. If a peer reports that a target has failed, this node discards its own "healthy"
-     * result, because that result may be outdated. The engine then requests a new check. The peer's report is overruled
-     * only if the new check passes.
+     * If a peer reports that a target has failed, this node's own "healthy" result may be outdated and is discarded.
+     * The engine then requests a new check. The peer's report is overruled only if the new check passes.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

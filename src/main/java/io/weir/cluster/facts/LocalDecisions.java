@@ -46,7 +46,6 @@ final class LocalDecisions {
         clock = clock.heard(time, wall);
     }
 
-    /** Returns a "no longer checked" notice for each target that this node has checked and that is now removed. */
     List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
         return results(result -> gone.test(result.target()))
                 .<Decision>map(result -> new Decision.Unchecked(result.target()))
@@ -85,9 +84,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a check result, and returns whether to send it. A failure is sent unless this node has already reported
-     * the same error. A success is sent only to replace an untrusted failure, or if this node has seen the target
-     * recover. So a newly started node cannot overrule a live peer with its first check.
+     * Stores a check result, and returns whether to send it. A success replaces a trusted failure report only if this
+     * node has seen the target recover. So a newly started node cannot overrule a live peer with its first check.
      *
      * @param failure the cluster's current report on the target, if that report says "unhealthy"
      */
@@ -104,16 +102,14 @@ final class LocalDecisions {
     }
 
     /**
-     * Creates a "healthy" report for a target that no node has reported on yet. The report is marked as provisional
-     * ({@code upheld} is false), because a peer's check may have failed at the same moment. If so, that peer responds
-     * to the provisional report by sending its failure again.
+     * A target's first "healthy" report is provisional: {@code upheld} is false. A peer's check may have failed at the
+     * same moment. That peer then responds to the provisional report by sending its failure again.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
         return new Health(true, "", false, clock.time());
     }
 
-    /** Returns this node's check results for the targets that have no health report in the cluster yet. */
     List<Decision> unreported(FactStore store) {
         return results(result -> store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                         .isEmpty())
@@ -128,18 +124,15 @@ final class LocalDecisions {
         return Optional.ofNullable(ownChecks.get(target));
     }
 
-    /** Returns this node's matching check results, sorted by target. */
     Stream<Decision.Checked> results(Predicate<Decision.Checked> filter) {
         return ownChecks.values().stream().filter(filter).sorted(Comparator.comparing(Decision.Checked::target));
     }
 
-    /** Converts an operator's health override to a fact for the peers, timestamped later than {@code current}. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** Converts a decision to a fact whose timestamp is later than that of the cluster's {@code current} fact. */
     private SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -159,7 +152,6 @@ final class LocalDecisions {
         };
     }
 
-    /** Like {@link #stamp}, but for an operator's command. Marks a health status as set by hand. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
         SharedFact fact = stamp(decision, current, wall);
         return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
@@ -173,10 +165,7 @@ final class LocalDecisions {
         return drained.timeout().compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : drained.timeout();
     }
 
-    /**
-     * Discards this node's successful check results for targets that a peer reports as failed, so that an old result
-     * cannot overrule the peer. Returns the targets whose result was discarded.
-     */
+    /** Keeps an old "healthy" result from overruling a peer's failure report. Returns the affected targets. */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
         discarded.removeIf(target ->
@@ -185,7 +174,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns the failed checks to send again, because they contradict a provisional {@link #healthy} report. */
+    /** Returns this node's failed checks of targets that a peer has provisionally reported as healthy. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -63,7 +63,6 @@ record AcceptedConnection(SocketChannel channel, Session session, LinkContext co
         Dialer.closeQuietly(channel);
     }
 
-    /** Closes the connection and waits until its last frame has been handled. */
     void endAndWait() {
         end();
         Interrupts.await(() -> {

@@ -39,7 +39,7 @@ final class Acceptor implements AutoCloseable {
     private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
     private volatile Optional<Thread> accepting = Optional.empty();
 
-    /** Identifies an incoming connection. Each peer process may have only one connection of each {@link LinkKind}. */
+    /** Each peer process may have only one incoming connection of each {@link LinkKind}. */
     private record Slot(UUID boot, LinkKind kind) {}
 
     Acceptor(ServerSocketChannel server, LinkContext context) {
@@ -65,7 +65,7 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Accepts the connections that waited in the backlog during the start. Their peers may have closed them since. */
+    /** Accepts the connections that arrived while this node was starting. Some may already be closed. */
     private List<SocketChannel> queued() {
         List<SocketChannel> queued = new ArrayList<>();
         try {
@@ -167,7 +167,7 @@ final class Acceptor implements AutoCloseable {
         return connections.values().stream().map(AcceptedConnection::session);
     }
 
-    /** Closes the listening socket and waits for the accepting thread, so that the port is free on return. */
+    /** Waits for the accepting thread, so that the port is free on return. */
     @Override
     public void close() throws IOException {
         server.close();

@@ -31,7 +31,6 @@ final class ClusterKey {
         this.tags = derive(NOTHING, NOTHING, TAGS);
     }
 
-    /** Identifies the key in unencrypted messages and in logs. */
     long id() {
         return id;
     }

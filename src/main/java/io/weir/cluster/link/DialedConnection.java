@@ -37,10 +37,6 @@ final class DialedConnection implements AutoCloseable {
         hasWrittenData = true;
     }
 
-    /**
-     * Flushes the written frames. Adds a keepalive request if data was written since the last request, and that request
-     * has been answered and is at least {@code everyMillis} old.
-     */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();
         if (hasWrittenData && !waiting && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
@@ -55,7 +51,6 @@ final class DialedConnection implements AutoCloseable {
         }
     }
 
-    /** Whether a keepalive request has been unanswered for this long. */
     boolean isSilent(long millis) {
         return waiting && System.nanoTime() - askedAt > TimeUnit.MILLISECONDS.toNanos(millis);
     }

@@ -32,11 +32,7 @@ record Dialer(IpAddress bind, LinkContext context) {
                 + destination.address();
     }
 
-    /**
-     * Connects to a peer and performs the handshake. Refused handshakes are counted in {@link LinkRefusals}.
-     *
-     * @param onAccepted called when the TCP connection is established, before the handshake
-     */
+    /** @param onAccepted called when the TCP connection is established, before the handshake */
     DialedConnection dial(DialTarget destination, LinkKind kind, Runnable onAccepted) throws IOException {
         PeerAddress address = destination.address();
         InetSocketAddress remote = address.resolve();
@@ -98,7 +94,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         }
     }
 
-    /** Whether one side rejected the other in the handshake. A handshake that was too slow is not a rejection. */
+    /** A handshake that was merely too slow is not a rejection. */
     static boolean isRejection(IOException failed) {
         return failed instanceof DeclinedLinkException
                 || (failed instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);

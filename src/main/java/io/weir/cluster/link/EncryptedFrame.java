@@ -12,9 +12,8 @@ record EncryptedFrame(Type type, byte[] content) {
     static final EncryptedFrame ANSWER = new EncryptedFrame(Type.ANSWER, new byte[0]);
 
     enum Type {
-        /** Carries the sender's {@link Identity}. This is the first frame in each direction. */
+        /** The first frame in each direction. */
         IDENTITY,
-        /** Carries application data, such as gossip, target state or replicated flows. */
         DATA,
         /** Requests an {@link #ANSWER} frame, with which the peer confirms that it has received all earlier frames. */
         ASK,

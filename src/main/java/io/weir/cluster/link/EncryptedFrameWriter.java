@@ -35,7 +35,6 @@ final class EncryptedFrameWriter {
         out.write(buffer, 0, Integer.BYTES + length);
     }
 
-    /** Writes a frame and flushes the stream. */
     void send(EncryptedFrame frame) throws IOException {
         write(frame);
         flush();

@@ -38,7 +38,7 @@ final class EphemeralKey {
         }
     }
 
-    /** The public key, little-endian as in RFC 7748. */
+    /** Little-endian, as in RFC 7748. */
     byte[] publicKey() {
         return Arrays.copyOf(reversed(((XECPublicKey) pair.getPublic()).getU().toByteArray()), BYTES);
     }

@@ -34,10 +34,10 @@ record Handshake(
         SecureRandom random,
         Supplier<EphemeralKey> ephemeralKeys) {
 
-    /** The size limit for the identity frame. It is small, because the sender may not be authenticated yet. */
+    /** The limit is low, because the sender of an identity may not be authenticated yet. */
     private static final int IDENTITY_BYTES = 1024;
 
-    /** Checks the identity of the node that answered, and aborts the handshake by throwing if the node is wrong. */
+    /** Aborts the handshake by throwing an exception if the wrong node has answered. */
     interface AnswerCheck {
         void require(Identity answering) throws IOException;
     }

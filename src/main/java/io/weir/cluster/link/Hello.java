@@ -24,7 +24,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
     static final byte FIRST = 1;
 
-    /** The newest protocol version. Version 2 added {@link KeyExchange forward secrecy}. */
+    /** Version 2 added {@link KeyExchange forward secrecy}. */
     static final byte NEWEST = 2;
 
     private static final byte[] MARK = ClusterKey.ascii("version");
@@ -59,7 +59,6 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return bytes.array();
     }
 
-    /** Parses the message. Throws {@link RefusedLinkException} if it is malformed. */
     static Hello read(InputStream in) throws IOException {
         LinkRefusal.UNKNOWN_VERSION.throwIf(readVersion(exactly(in, MAGIC.length + 1)) != FIRST);
         ByteBuffer rest = exactly(in, FIXED_BYTES - MAGIC.length - 1);
@@ -73,7 +72,6 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return new Hello(kind, nonce, keys);
     }
 
-    /** Verifies the magic bytes at the start of a message, and returns the version byte that follows them. */
     static byte readVersion(ByteBuffer bytes) throws RefusedLinkException {
         byte[] magic = new byte[MAGIC.length];
         bytes.get(magic);
@@ -81,7 +79,6 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return bytes.get();
     }
 
-    /** Decodes an enum constant that was sent as its ordinal. */
     static <E> E constant(E[] values, int ordinal) throws RefusedLinkException {
         LinkRefusal.MALFORMED.throwIf(ordinal < 0 || ordinal >= values.length);
         return values[ordinal];

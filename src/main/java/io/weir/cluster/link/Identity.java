@@ -66,7 +66,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** Each list is cut to this length, because older Weir versions limit the size of the identity message. */
+        /** Older Weir versions limit the size of the identity message. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -83,7 +83,7 @@ public record Identity(
         }
     }
 
-    // The flags that are not capabilities.
+    // These bits share the first flag byte with the capabilities.
     private static final int NAMED = 2;
     private static final int OUT = 16;
     private static final int MARKS = 32;
@@ -98,7 +98,6 @@ public record Identity(
         this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
     }
 
-    /** Creates the identity of a node that supports all features of this version. */
     public Identity(
             NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
         this(node, boot, address, age, hostName, standing, Set.of(Capability.values()));

@@ -36,7 +36,6 @@ public final class Invitations {
         return open.values().stream().map(Invitation::key).toList();
     }
 
-    /** Sends the cluster's keys to a new node that has presented a token. Returns whether the token was valid. */
     boolean redeem(Session session) throws IOException {
         Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
         if (invitation != null) {
@@ -54,7 +53,7 @@ public final class Invitations {
         if (!token.matches("\\p{XDigit}{64}")) {
             throw new IllegalStateException("invalid token: 'weir cluster invite' prints one of 64 hexadecimal digits");
         }
-        // Derive the keys before connecting, or that time would count against the inviting node's handshake timeout.
+        // Derive the keys before connecting, because the inviting node's handshake timeout starts with the connection.
         LinkSecurity security = new LinkSecurity(Keyring.parse("the token", token), true);
         Socket socket = new Socket();
         try (socket) {

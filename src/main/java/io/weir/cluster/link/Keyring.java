@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class Keyring {
 
-    /** The maximum number of keys. A longer keyring suggests that old keys were not removed after key rotations. */
+    /** A longer keyring suggests that old keys were not removed after key rotations. */
     static final int MAX_KEYS = 8;
 
     private static final int MAX_FILE_BYTES = 64 << 10;
@@ -44,7 +44,6 @@ public final class Keyring {
         this.keys = List.copyOf(keys);
     }
 
-    /** Returns an empty keyring, with which connections are not encrypted. */
     public static Keyring none() {
         return new Keyring(List.of());
     }
@@ -96,7 +95,7 @@ public final class Keyring {
         return new Keyring(keys);
     }
 
-    /** Parses a key. Returns empty rather than a detailed error, which could reveal part of a secret. */
+    /** Returns empty rather than a detailed error, which could reveal part of a secret. */
     private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64
@@ -112,7 +111,7 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** Returns the key ids, which are safe to log, in file order. Returns empty if there are no keys. */
+    /** The key ids are safe to log. */
     public Optional<String> names() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());

@@ -12,7 +12,7 @@ public interface LinkHandler {
      */
     void frame(LinkKind kind, Identity peer, byte[] frame);
 
-    /** Whether to accept the peer's frames of this kind. Refused frames are counted and dropped. */
+    /** Refused frames are counted and dropped. */
     default boolean accepts(LinkKind kind, Identity peer) {
         return true;
     }
@@ -21,7 +21,7 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** What this node found when it connected to an address. It keeps the connection only for {@code WANTED}. */
+    /** Who answered an outgoing connection. The connection stays open only for {@code WANTED}. */
     enum Answer {
         WANTED,
         /**

@@ -34,12 +34,10 @@ public enum LinkRefusal {
         this.advice = advice;
     }
 
-    /** Returns the name of this reason as it appears in metrics and logs. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Throws an exception with this reason if the condition is true. */
     void throwIf(boolean isRefused) throws RefusedLinkException {
         if (isRefused) {
             throw new RefusedLinkException(this);

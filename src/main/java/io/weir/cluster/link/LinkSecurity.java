@@ -3,12 +3,11 @@ package io.weir.cluster.link;
 /** The security requirements for connections between nodes. With an empty keyring, they are not encrypted. */
 public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
-    /** Whether an established session still meets these requirements and may stay open. */
     boolean allows(Session session) {
         return hasKeyOf(session) && (session.forwardSecret() || !requireForwardSecrecy);
     }
 
-    /** Also true for a session without encryption. */
+    /** A session without encryption has the key id 0, and needs no key. */
     boolean hasKeyOf(Session session) {
         return session.key() == 0 || keyring.byId(session.key()).isPresent();
     }

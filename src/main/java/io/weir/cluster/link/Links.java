@@ -75,7 +75,7 @@ public final class Links implements AutoCloseable {
         acceptor.open();
     }
 
-    /** Opens a socket of the bind address's family, so that an IPv4 address never accepts IPv6 connections. */
+    /** The socket has the bind address's family, so that an IPv4 address never accepts IPv6 connections. */
     private static ServerSocketChannel listen(IpAddress bind, int port) throws IOException {
         ServerSocketChannel server = ServerSocketChannel.open(
                 bind.family() == IpAddress.Family.V4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);
@@ -93,7 +93,6 @@ public final class Links implements AutoCloseable {
         return ((InetSocketAddress) server.getLocalAddress()).getPort();
     }
 
-    /** Queues a frame, and connects if necessary. Returns false if the queue is full or this object is closed. */
     public boolean send(DialTarget destination, LinkKind kind, byte[] frame) {
         Route route = new Route(destination, kind);
         return !closed && onDemand.computeIfAbsent(route, this::connectOnDemand).offer(frame);
@@ -145,12 +144,12 @@ public final class Links implements AutoCloseable {
         closeOnDemand((route, _) -> route.destination().address().equals(address));
     }
 
-    /** Returns why the last connection to an address failed. Empty if it succeeded or there was no recent attempt. */
+    /** Empty if the last connection to the address succeeded, or if there was no recent attempt. */
     public Optional<String> failure(PeerAddress address) {
         return controlLink(address).flatMap(OutgoingLink::failure);
     }
 
-    /** See {@link OutgoingLink#isUnavailable}. False until the first attempt has ended, and for a slow peer. */
+    /** An address is not unavailable while the first connection attempt is running, or if the peer is merely slow. */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();
     }
@@ -163,7 +162,6 @@ public final class Links implements AutoCloseable {
         return refusals.count(refusal);
     }
 
-    /** The number of incoming connections that are still in their handshake. */
     int waiting() {
         return pending.waiting();
     }

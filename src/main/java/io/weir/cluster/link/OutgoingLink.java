@@ -32,7 +32,6 @@ public final class OutgoingLink implements AutoCloseable {
 
     /** Receives changes of the connection's state, always from the same thread. */
     public interface Listener {
-        /** The connection is established, and the link accepts frames from now on. */
         default void up(Identity peer) {}
 
         /** The connection broke. Queued frames and frames in flight may have been lost. */
@@ -74,7 +73,6 @@ public final class OutgoingLink implements AutoCloseable {
                 .start(this::run);
     }
 
-    /** Queues a frame. Returns false if the queue is full, the link is closed, or a persistent link is down. */
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
@@ -88,7 +86,7 @@ public final class OutgoingLink implements AutoCloseable {
         return current.map(DialedConnection::session);
     }
 
-    /** Returns why the last connection failed or broke. Empty if the link is up or has never tried to connect. */
+    /** Empty if the link is up or has never tried to connect. */
     Optional<String> failure() {
         return failure;
     }
@@ -165,8 +163,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(broken);
                 failure = Optional.of(reason);
-                // A stopped peer counts as unavailable, but a slow peer does not. Behind a TCP proxy, both seem to
-                // accept the connection, but only a stopped peer's connection closes before the handshake timeout.
+                // A stopped peer counts as unavailable, but a slow peer does not. A TCP proxy accepts the connection in
+                // either case. If the peer is stopped, the proxy closes the connection before the handshake timeout.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(reason);
@@ -211,7 +209,6 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Closes the link and drops queued frames. */
     @Override
     public void close() {
         closed = true;
@@ -220,7 +217,6 @@ public final class OutgoingLink implements AutoCloseable {
         thread.interrupt();
     }
 
-    /** A queue of outgoing frames with a limit on their total size in bytes. */
     private static final class FrameQueue {
 
         /** The estimated overhead per frame, in bytes. Without it, empty frames would never fill the queue. */
@@ -235,7 +231,7 @@ public final class OutgoingLink implements AutoCloseable {
             this.capacity = capacity;
         }
 
-        /** Adds a frame and returns whether it fit; never blocks. An empty queue accepts a frame of any size. */
+        /** An empty queue accepts a frame of any size. */
         synchronized boolean offer(byte[] frame) {
             int size = frame.length + OVERHEAD;
             if (bytes > 0 && bytes + size > capacity) {
@@ -247,7 +243,6 @@ public final class OutgoingLink implements AutoCloseable {
             return true;
         }
 
-        /** Removes and returns the next frame. Returns empty on a timeout or after {@link #wakeUp}. */
         synchronized Optional<byte[]> take(long millis) throws InterruptedException {
             if (!await(millis)) {
                 return Optional.empty();
@@ -257,7 +252,6 @@ public final class OutgoingLink implements AutoCloseable {
             return Optional.of(frame);
         }
 
-        /** Waits for a frame without removing it. */
         synchronized boolean await(long millis) throws InterruptedException {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
             while (frames.isEmpty() && !woken && deadline - System.nanoTime() > 0) {

@@ -37,7 +37,6 @@ final class PendingHandshakes {
             this.hangUp = hangUp;
         }
 
-        /** Closes the connection and records the reason. Any thread may call this method. */
         synchronized void reject(LinkRefusal refusal) {
             if (rejection.isEmpty()) {
                 rejection = Optional.of(refusal);
@@ -45,20 +44,17 @@ final class PendingHandshakes {
             }
         }
 
-        /** Returns why this node closed the connection, or empty if this node has not closed it. */
         synchronized Optional<LinkRefusal> rejection() {
             return rejection;
         }
     }
 
-    /** Registers a new connection. {@code hangUp} is called to close the connection if it is rejected. */
     Caller enter(InetAddress address, Runnable hangUp) {
         Caller caller = new Caller(address, hangUp);
         admit(caller).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
         return caller;
     }
 
-    /** Adds a connection. If a limit is then exceeded, evicts an older connection and returns it for closing. */
     private synchronized Optional<Caller> admit(Caller caller) {
         Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
         Optional<Caller> evicted = Optional.empty();
@@ -75,7 +71,6 @@ final class PendingHandshakes {
         return evicted;
     }
 
-    /** Marks a connection as authenticated. From then on, it is never closed to make room for new connections. */
     synchronized void prove(Caller caller) {
         if (unknown.remove(caller) || known.remove(caller)) {
             proven.add(caller);
@@ -88,7 +83,6 @@ final class PendingHandshakes {
         proven.remove(caller);
     }
 
-    /** Records the address of an authenticated peer. Handshakes from such addresses have their own limit. */
     synchronized void addPeer(InetAddress address) {
         if (peers.add(address) && peers.size() > KNOWN_ADDRESSES) {
             peers.remove(peers.iterator().next());

@@ -12,11 +12,10 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     /** The result code. A reply that refuses the connection is not authenticated, so it could be forged. */
     enum Verdict {
-        /** The connection is accepted. If the caller offered keys, later frames are encrypted with the chosen key. */
         TAKEN,
         /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
-        /** The caller is too old. A version 1 caller does not know this code, but rejects the reply's version. */
+        /** The caller's protocol version is too old. Version 1 lacks this code, and reports an unknown version. */
         TOO_OLD
     }
 

@@ -68,7 +68,6 @@ final class SessionCipher {
         return opened;
     }
 
-    /** Whether the frame is a replay of one of the last {@code window} frames. */
     boolean isReplay(byte[] sealed, int length, int window) {
         byte[] out = new byte[length];
         for (long frame = Math.max(0, frames - window); frame < frames; frame++) {

@@ -9,7 +9,6 @@ record SessionKeys(Optional<SessionCipher> byCaller, Optional<SessionCipher> byC
     private static final byte[] BY_CALLED = ClusterKey.ascii("weir link by called");
     private static final byte[] NO_SECRET = new byte[0];
 
-    /** Derives session keys from the cluster key alone. Without a cluster key, the session is not encrypted. */
     static SessionKeys of(Optional<ClusterKey> key, Transcript greetings) {
         return key.map(shared -> derive(shared, NO_SECRET, greetings))
                 .orElseGet(() -> new SessionKeys(Optional.empty(), Optional.empty(), false));

@@ -57,7 +57,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // Advertise the tested node's own address. Given this host's address, the node would try to connect back.
+        // Advertise the tested node's own address. If that node learned this host's address, it would connect back.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         var in = new BufferedInputStream(socket.getInputStream());

@@ -35,10 +35,9 @@ public final class Agreement {
     private static final long TIMEOUT_MS = 30_000;
 
     public interface Peers {
-        /** Returns the live peers that take part in sharing the configuration. */
         Set<NodeId> living();
 
-        /** Sends a frame to a peer. Returns false if the frame is dropped. */
+        /** Returns false if the frame is dropped. */
         boolean send(NodeId peer, ConfigFrame frame);
 
         String nameOf(NodeId peer);
@@ -110,7 +109,7 @@ public final class Agreement {
         this.peers = peers;
     }
 
-    /** Proposes a new configuration. If the future fails with {@link RefusedException}, no node has applied it. */
+    /** If the future fails with {@link RefusedException}, no node has applied the revision. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         step(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
@@ -168,10 +167,7 @@ public final class Agreement {
         step(now);
     }
 
-    /**
-     * Answers a proposed revision. If this node lacks the revision's parent, the answer is postponed: the proposer
-     * repeats its request, and gets an answer once this node has fetched the parent.
-     */
+    /** Sends no answer while this node is still fetching the revision's parent. The proposer will ask again. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
@@ -211,8 +207,8 @@ public final class Agreement {
     }
 
     /**
-     * Lists the revisions to fetch from a peer, oldest first. Fetching a newer revision first would leave a gap in the
-     * local history, and the gap would be mistaken for a divergence from the peer's history.
+     * Revisions must be fetched oldest first. Otherwise the local history would have a gap, which would be mistaken for
+     * a divergence from the peer's history.
      */
     private List<String> missing(Status status) {
         History history = replica.history();
@@ -234,7 +230,7 @@ public final class Agreement {
         promise = promise.filter(given -> !given.revision().equals(revision));
     }
 
-    /** Advances the current proposal and applies new revisions. Call this a few times a second. */
+    /** Call this a few times a second. */
     public void step(long now) {
         updatePeers();
         proposal.filter(own -> !own.isStored).ifPresent(own -> decide(own, now));
@@ -348,7 +344,6 @@ public final class Agreement {
                 !hasRefused && peerHasNewerRevision()); // a node that has refused a revision may never catch up
     }
 
-    /** Names the live peers that have not sent a matching status. */
     private List<String> peersWithout(Predicate<Status> expected) {
         return namesExcept(peer -> statuses.containsKey(peer) && expected.test(statuses.get(peer)));
     }

@@ -88,7 +88,7 @@ public final class Effects {
         return groups;
     }
 
-    /** Whether any target is an SRV name or a file of targets, so that the actual targets' shares are unknown. */
+    /** An SRV name or a file stands for an unknown set of targets, so their shares of the traffic are unknown. */
     private static boolean hasSource(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }

@@ -16,7 +16,7 @@ public record History(Map<String, Header> all) {
 
     static final int KEPT = 200;
 
-    /** The limit for the total size of kept revisions, which can be large because they include access lists. */
+    /** Revisions can be large, because they include access lists. */
     private static final int KEPT_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
@@ -62,14 +62,13 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text, as is the case for a confirmation or a rollback. */
+    /** True for a confirmation or a rollback, which both reuse the text of an earlier revision. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision returns to an earlier text that differs from its parent's text. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -114,13 +113,13 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether {@code first}, a node's initial revision, has the same configuration as a revision in {@code chain}. The
-     * comparison ignores the stored access lists, because they can differ for harmless reasons. A reinstalled node may
-     * have stored newer lists, and older Weir versions store no lists at all.
+     * The access lists in a node's initial revision can differ from the cluster's lists for harmless reasons. A
+     * reinstalled node may have stored newer lists, and older Weir versions store no lists at all.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // The lists do count if the chain has only its initial revision, and both revisions store lists.
+                // Different lists are a real conflict if the cluster is still at its initial revision, and both sides
+                // have stored lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
@@ -132,8 +131,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // The ancestors of a chain of maximum length may have been pruned, so also compare creation times: a revision
-        // that is newer than the chain's oldest is no ancestor. Initial revisions are exempt.
+        // A chain of maximum length may have lost its ancestors to pruning, so also compare creation times. A change
+        // that was made after the chain's oldest revision cannot be an ancestor.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
@@ -163,7 +162,6 @@ public record History(Map<String, Header> all) {
                 : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
     }
 
-    /** Finds a revision by its id or its number. Only revisions in the {@link #ancestry} are found by number. */
     public Optional<Header> find(String name) {
         return get(name)
                 .or(() -> ancestry().stream()

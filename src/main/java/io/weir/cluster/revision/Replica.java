@@ -19,7 +19,7 @@ public final class Replica {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
-    /** The retry interval for a revision that failed to apply. The cause, such as a DNS failure, may be temporary. */
+    /** A revision that failed to apply is retried, because the cause may be temporary, such as a DNS failure. */
     private static final long RETRY_MS = 10_000;
 
     private static final long REPAIR_EVERY_MS = 1000;
@@ -80,7 +80,6 @@ public final class Replica {
         return history.head().filter(head -> head.confirmSeconds() > 0).map(head -> deadlines.get(head.id()));
     }
 
-    /** Checks whether this node can run a proposed revision. Except in a dry run, also reserves disk space for it. */
     Verdict examine(Revision revision, boolean isDryRun) {
         Verdict verdict = runner.check(revision, isDryRun);
         try {
@@ -94,7 +93,7 @@ public final class Replica {
         }
     }
 
-    /** Stores a revision, and returns the error if that fails. */
+    /** Returns an error message if the revision cannot be stored. */
     Optional<String> add(Revision revision, long now) {
         if (history.get(revision.id()).isPresent()) {
             return Optional.empty();
@@ -110,7 +109,6 @@ public final class Replica {
         return Optional.empty();
     }
 
-    /** Stores a revision that the cluster has committed. A failure is reported by {@link #refusal}. */
     void addCommitted(Revision revision, long now) {
         add(revision, now).ifPresent(error -> storeFailure = Optional.of(new Refusal(revision.id(), error)));
     }
@@ -158,8 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to run, newest first. If the newest was not confirmed in time, first adds a revision that
-     * rolls it back. The unconfirmed revision is left out even if the rollback cannot be added.
+     * Lists the revisions to try, newest first. A revision that was not confirmed in time is left out, even if its
+     * rollback cannot be stored.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
@@ -212,7 +210,7 @@ public final class Replica {
         }
     }
 
-    /** Applies revisions (versions of the cluster's shared configuration) to the running node. */
+    /** Applies configuration revisions to the running node. */
     public interface Runner {
 
         /** Checks whether the node can apply a revision. A dry run also counts the connections to removed targets. */

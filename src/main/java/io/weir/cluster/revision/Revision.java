@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 public record Revision(Header header, String stored) {
 
-    /** The maximum size of a revision including its header, chosen so that it fits into a 16 MiB frame. */
+    /** A revision, including its header, must fit into a 16 MiB frame. */
     public static final int MAX_BYTES = (16 << 20) - 1024;
 
     private static final String VERSION = "weir-revision 1";
@@ -87,7 +87,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Creates a revision that rolls back an unconfirmed revision. Every node computes an identical result. */
+    /** Every node must compute an identical rollback revision, so no local time or node name is used. */
     static Revision rollbackOf(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         Origin origin = new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed");
@@ -128,7 +128,6 @@ public record Revision(Header header, String stored) {
         return new Revision(header, stored);
     }
 
-    /** Hashes a configuration without its embedded access lists. A missing final newline does not change the hash. */
     private static String hashWithoutLists(String text) {
         String plain = LIST.matcher(text).replaceAll("");
         return hash(plain.endsWith("\n") ? plain : plain + "\n");
@@ -146,7 +145,6 @@ public record Revision(Header header, String stored) {
         return ID.matcher(text).matches();
     }
 
-    /** Returns the revision number at the start of a revision id, or 0 if the id is malformed. */
     static int numberOf(String id) {
         return isId(id) ? Integer.parseInt(id.substring(0, id.indexOf('-'))) : 0;
     }

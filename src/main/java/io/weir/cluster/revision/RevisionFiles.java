@@ -131,7 +131,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. A rollback ignores write errors, as it must work on a full disk. */
+    /** Write errors are ignored for a rollback, which must work even on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -183,7 +183,7 @@ public final class RevisionFiles implements RevisionStore {
                 + "), so only a rollback is possible: free disk space, or let Weir's user write to that directory");
     }
 
-    /** Returns the error that currently prevents storing revisions, if there is one. Thread-safe. */
+    /** Thread-safe. */
     public Optional<String> storageError() {
         return storageError;
     }
@@ -237,7 +237,7 @@ public final class RevisionFiles implements RevisionStore {
         record.write(revision, unresolved);
     }
 
-    /** Returns the number and id of the revision that the node ran last, even if that revision's file is lost. */
+    /** Identifies the revision that the node ran last, even if that revision's file is lost. */
     public Optional<RunRecord.Entry> last() {
         return last;
     }

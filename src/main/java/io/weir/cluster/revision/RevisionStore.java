@@ -40,10 +40,7 @@ public interface RevisionStore {
     /** Detects deleted files, and writes revisions that exist only in memory. Returns whether {@link #list} changed. */
     boolean repair();
 
-    /**
-     * Lists the revisions that a starting node tries to run: first the {@link #fallback()}, then the newest revision
-     * (or its parent, if the confirmation is overdue), and then the revision that the node ran last.
-     */
+    /** Lists the revisions that a starting node tries to run, in order of preference. */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
@@ -61,7 +58,7 @@ public interface RevisionStore {
         return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
     }
 
-    /** Returns the time until a rollback. It never exceeds the full timeout, even if the wall clock has jumped back. */
+    /** The time until a rollback never exceeds the full timeout, even if the wall clock has jumped back. */
     static long millisLeft(Header header, long storedAt, long wall) {
         long whole = 1000L * header.confirmSeconds();
         return Math.clamp(storedAt + whole - wall, 0, whole);

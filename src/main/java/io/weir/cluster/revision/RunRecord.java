@@ -72,7 +72,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
     }
 
-    /** Returns the existing files that record the running revision. A starting node reads them in this order. */
+    /** A starting node reads the files in this order. */
     public List<Path> files() {
         Stream<Path> files = isAdopted ? Stream.of(runtimeCopy, onDisk) : Stream.of(onDisk);
         return files.filter(Files::exists).toList();
@@ -122,7 +122,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** Deletes a record file after a failed write. A stale file would make the node start with an old revision. */
+    /** An outdated file would make the node start with an old revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  * replicated flows. Nothing is acknowledged, because a link either delivers all frames or goes down.
  */
 public final class PersistenceExchange {
-    /** The maximum number of frames sent at once. The limit keeps a large table from delaying flow replication. */
+    /** Keeps a large persistence table from delaying flow replication, which uses the same link. */
     private static final int FRAMES_IN_ROUND = 16;
 
     /** How far each update overlaps the previous one. Timestamps are coarse, so a change could otherwise be missed. */
@@ -53,7 +53,7 @@ public final class PersistenceExchange {
         peers.remove(peer);
     }
 
-    /** Merges a peer's entries into the table. Throws IllegalArgumentException if the frame is malformed. */
+    /** @throws IllegalArgumentException if the frame is malformed */
     public void receive(byte[] frame) {
         table.merge(PersistenceFrames.read(frame));
     }

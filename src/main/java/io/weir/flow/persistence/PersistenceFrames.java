@@ -32,7 +32,7 @@ public final class PersistenceFrames {
 
     private PersistenceFrames() {}
 
-    /** Whether a frame contains session persistence entries rather than flows. One link carries both kinds of frame. */
+    /** One link carries both persistence frames and flow frames. */
     public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }

@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
 
 /** The persistence table in the kernel, which the data path also writes. Thread-safe. */
 public interface PersistenceTable {
-    /** Removes the expired entries. Visits each other entry, with the time since this node last changed it. */
+    /** Removes the expired entries. The visitor gets each live entry, and the time since this node last changed it. */
     void sweep(BiConsumer<PersistenceEntry, Duration> visitor);
 
     /** Merges a peer's entries into the table while there is space. Merged entries do not count as local changes. */
