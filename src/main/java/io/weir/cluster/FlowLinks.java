@@ -82,7 +82,7 @@ final class FlowLinks implements AutoCloseable {
         persistence = Optional.of(exchange);
     }
 
-    synchronized void to(NodeId node, PeerAddress address) {
+    synchronized void joined(NodeId node, PeerAddress address) {
         end(node);
         Route route = new Route(node, address);
         routes.put(node, route);

@@ -37,7 +37,7 @@ public final class Membership implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     /** The limit is low, because gossip is sent to each node repeatedly. */
-    private static final int LARGEST_GOSSIP = 32 << 10;
+    private static final int MAX_GOSSIP_BYTES = 32 << 10;
 
     private final NodeId self;
     private final UUID boot = UUID.randomUUID();
@@ -79,7 +79,11 @@ public final class Membership implements AutoCloseable {
         this.changes = new MembershipChanges(roster, this, links, flows);
         AllowlistCodec codec = new AllowlistCodec(changes::seen);
         this.transport = new LinkTransport(
-                address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
+                address,
+                links,
+                codec,
+                there -> aliases.resolve(there, System.nanoTime()),
+                this::maintainAndFindMissingPeers);
         this.swim = new Swim(
                 Swim.config(self, boot, seeds, settings.gossip(), settings.detection(), transport, codec),
                 settings.gossip(),
@@ -174,7 +178,7 @@ public final class Membership implements AutoCloseable {
 
     /** The message may arrive twice, out of order or not at all. */
     public void gossip(byte[] content) {
-        if (content.length > LARGEST_GOSSIP) {
+        if (content.length > MAX_GOSSIP_BYTES) {
             throw new IllegalArgumentException("gossip is too large: " + content.length + " bytes");
         }
         swim.gossip(content);
@@ -243,7 +247,7 @@ public final class Membership implements AutoCloseable {
     }
 
     /** Called every second, when scalecube sends its member table. */
-    private List<PeerAddress> missing() {
+    private List<PeerAddress> maintainAndFindMissingPeers() {
         changes.expire();
         changes.warnOfOldPeers();
         return search.next(!peers().isEmpty(), links);

@@ -80,7 +80,7 @@ final class MembershipChanges implements ClusterMessageHandler {
 
     private void follow(MembershipEvent event) {
         switch (event.change()) {
-            case JOIN, RESTART -> flows.to(event.node(), event.address());
+            case JOIN, RESTART -> flows.joined(event.node(), event.address());
             case LEAVE -> flows.left(event.node());
             case DEAD -> {
                 flows.dead(event.node(), membership.present());

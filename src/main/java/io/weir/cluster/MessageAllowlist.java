@@ -44,7 +44,7 @@ final class MessageAllowlist {
     private static final List<Class<?>> ENUMS =
             List.of(MemberStatus.class, scalecubeClass("fdetector.PingData$AckType"));
 
-    private static final Map<String, Class<?>> CONTENT = Map.ofEntries(
+    private static final Map<String, Class<?>> CONTENT_BY_QUALIFIER = Map.ofEntries(
             Map.entry(FailureDetectorImpl.PING, PING_DATA),
             Map.entry(FailureDetectorImpl.PING_REQ, PING_DATA),
             Map.entry(FailureDetectorImpl.PING_ACK, PING_DATA),
@@ -135,8 +135,8 @@ final class MessageAllowlist {
         return constants[ordinal];
     }
 
-    static boolean mayBeNull(Class<?> type, int nth) {
-        return type == Message.class || type == PING_DATA && nth >= 2;
+    static boolean mayBeNull(Class<?> type, int fieldIndex) {
+        return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
     /** Whether every int in a serialized {@code type} is the size of a collection. */
@@ -147,7 +147,7 @@ final class MessageAllowlist {
     /** Rejects a message that would crash one of scalecube's threads. */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());
-        Class<?> content = CONTENT.get(name);
+        Class<?> content = CONTENT_BY_QUALIFIER.get(name);
         Object data = message.data();
         boolean isGossiped = enclosing == GOSSIPED;
         if (content == null || data == null || data.getClass() != content || isGossiped != IN_GOSSIP.contains(name)) {

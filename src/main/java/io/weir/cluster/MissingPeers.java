@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class MissingPeers {
 
     /** Prevents a flood of connection attempts if a hundred peers are dead. */
-    private static final int AT_ONCE = 2;
+    private static final int MAX_DIALED_AT_ONCE = 2;
 
     private static final int REMEMBERED = 256;
 
@@ -70,7 +70,7 @@ final class MissingPeers {
         missing.addAll(met);
         missing.removeIf(address -> address.equals(self) || isPresent.test(address));
         List<PeerAddress> next = new ArrayList<>();
-        for (int i = 0; i < Math.min(AT_ONCE, missing.size()); i++) {
+        for (int i = 0; i < Math.min(MAX_DIALED_AT_ONCE, missing.size()); i++) {
             next.add(missing.get(Math.floorMod(cursor++, missing.size())));
         }
         return next;

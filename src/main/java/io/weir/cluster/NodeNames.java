@@ -18,7 +18,7 @@ public final class NodeNames {
 
     private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
-    private static final int REMEMBERED = 1024;
+    private static final int MAX_HOST_NAMES = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
 
@@ -34,7 +34,7 @@ public final class NodeNames {
     synchronized void met(Identity node) {
         hosts.remove(node.node());
         node.hostName().ifPresent(name -> hosts.put(node.node(), name));
-        if (hosts.size() > REMEMBERED) {
+        if (hosts.size() > MAX_HOST_NAMES) {
             hosts.pollFirstEntry();
         }
     }

@@ -96,9 +96,9 @@ final class PeerSearch {
         private boolean alone = true;
         private volatile boolean raised;
 
-        IsolationAlarm(Duration delay, long now) {
+        IsolationAlarm(Duration delay, long nowNanos) {
             this.delayNanos = delay.toNanos();
-            this.since = now;
+            this.since = nowNanos;
         }
 
         synchronized Change update(boolean isAlone, long now) {

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Roster {
 
-    static final int GONE = 64;
+    static final int MAX_GONE_MEMBERS = 64;
 
     static final long REJOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -159,7 +159,7 @@ final class Roster {
                 .filter(peer -> !peer.state.isPresent())
                 .sorted(Comparator.comparingLong(peer -> peer.since))
                 .toList();
-        gone.stream().limit(Math.max(0, gone.size() - GONE)).forEach(peer -> holders.remove(peer.node));
+        gone.stream().limit(Math.max(0, gone.size() - MAX_GONE_MEMBERS)).forEach(peer -> holders.remove(peer.node));
     }
 
     List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {

@@ -44,7 +44,7 @@ final class Swim implements AutoCloseable {
     static final int SYNC_MILLIS = 1000;
 
     /** Allows for a round trip, a handshake and scheduling delays. */
-    private static final int METADATA_MILLIS = 3000;
+    private static final int METADATA_TIMEOUT_MILLIS = 3000;
 
     private static final int LEAVE_ROUNDS = 5;
 
@@ -77,7 +77,7 @@ final class Swim implements AutoCloseable {
                 .memberAlias(node.name())
                 .metadata(node.name())
                 .metadataCodec(new NameCodec())
-                .metadataTimeout(METADATA_MILLIS)
+                .metadataTimeout(METADATA_TIMEOUT_MILLIS)
                 .transport(options -> options.transportFactory(_ -> transport).messageCodec(codec))
                 .failureDetector(options -> options.pingInterval(millis(detection.pingInterval()))
                         .pingTimeout(millis(detection.pingTimeout()))

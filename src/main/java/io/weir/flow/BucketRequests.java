@@ -96,9 +96,9 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    BitSet due(long now, boolean hasRoom) {
+    BitSet due(long now, boolean replicaTableHasRoom) {
         BitSet due = (BitSet) wanted.clone();
-        if (hasRoom && refused.isDue(now)) {
+        if (replicaTableHasRoom && refused.isDue(now)) {
             due.or(refused.buckets);
         }
         if (contested.isDue(now)) {

@@ -65,7 +65,7 @@ final class FlowFingerprint {
         return (int) (fingerprint >>> 54);
     }
 
-    static boolean same(long one, long other) {
+    static boolean sameIdentity(long one, long other) {
         return identity(one) == identity(other);
     }
 
@@ -79,7 +79,7 @@ final class FlowFingerprint {
         int first = last.length;
         for (int i = fingerprints.length - 1; i >= 0; i--) {
             int slot = spread(fingerprints[i]) & seen.length - 1;
-            while (seen[slot] != 0 && !same(seen[slot], fingerprints[i])) {
+            while (seen[slot] != 0 && !sameIdentity(seen[slot], fingerprints[i])) {
                 slot = slot + 1 & seen.length - 1;
             }
             if (seen[slot] == 0) {

@@ -202,7 +202,7 @@ final class FlowFingerprintSet {
         int mask = slots.length - 1;
         int slot = FlowFingerprint.spread(fingerprint) & mask;
         for (long entry = slots.get(slot);
-                entry != 0 && !FlowFingerprint.same(entry, fingerprint);
+                entry != 0 && !FlowFingerprint.sameIdentity(entry, fingerprint);
                 entry = slots.get(slot)) {
             slot = slot + 1 & mask;
         }

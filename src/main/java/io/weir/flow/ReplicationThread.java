@@ -30,9 +30,9 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
     /** Holds one second of events at 16,000 connections/s with 4 events each. A full queue takes about 10 MB. */
-    private static final int EVENTS = 65_536;
+    private static final int EVENT_QUEUE_CAPACITY = 65_536;
 
-    private static final int FRAMES = 64;
+    private static final int FRAME_QUEUE_CAPACITY = 64;
 
     /** How many received frames are handled between batches of local flow events, so that neither queue starves. */
     private static final int FRAMES_PER_ITERATION = 2;
@@ -40,8 +40,8 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private static final long PUBLISH_NANOS = 200_000_000L;
 
     private final FlowExchange exchange;
-    private final BlockingQueue<LongConsumer> events = new ArrayBlockingQueue<>(EVENTS);
-    private final BlockingQueue<LongConsumer> frames = new ArrayBlockingQueue<>(FRAMES);
+    private final BlockingQueue<LongConsumer> events = new ArrayBlockingQueue<>(EVENT_QUEUE_CAPACITY);
+    private final BlockingQueue<LongConsumer> frames = new ArrayBlockingQueue<>(FRAME_QUEUE_CAPACITY);
     private final Queue<LongConsumer> commands = new ConcurrentLinkedQueue<>();
     private final List<LongConsumer> batch = new ArrayList<>();
     private final Thread thread;

@@ -155,12 +155,12 @@ class RosterTest {
 
     @Test
     void only_the_most_recently_departed_nodes_are_listed() {
-        for (int i = 0; i < 2 * Roster.GONE; i++) {
+        for (int i = 0; i < 2 * Roster.MAX_GONE_MEMBERS; i++) {
             UUID boot = new UUID(1, i);
             peers.added(new NodeId("node-" + i), boot, HERE, i);
             peers.removed(boot, i);
         }
-        assertThat(peers.view(0)).hasSize(Roster.GONE);
+        assertThat(peers.view(0)).hasSize(Roster.MAX_GONE_MEMBERS);
         assertThat(peers.view(0).stream().map(Member::node)).doesNotContain(new NodeId("node-0"));
         assertThat(Optional.of(peers.isPresent(HERE))).contains(false);
     }

@@ -29,7 +29,7 @@ final class CheckAssignment {
     private Map<ProxyTarget, HealthCheck> checks = Map.of();
     private long fingerprint = NOT_SHARED;
 
-    private final Map<NodeId, Long> peers = new TreeMap<>();
+    private final Map<NodeId, Long> peerFingerprints = new TreeMap<>();
 
     private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
 
@@ -80,18 +80,18 @@ final class CheckAssignment {
     }
 
     void peerReported(NodeId peer, long peerFingerprint) {
-        if (!Objects.equals(peers.put(peer, peerFingerprint), peerFingerprint)) {
+        if (!Objects.equals(peerFingerprints.put(peer, peerFingerprint), peerFingerprint)) {
             reassign();
         }
     }
 
     void forget(NodeId peer) {
-        peers.remove(peer);
+        peerFingerprints.remove(peer);
         reassign();
     }
 
     private void reassign() {
-        Set<NodeId> nodes = nodes();
+        Set<NodeId> nodes = nodesWithSameChecks();
         Map<ProxyTarget, Set<NodeId>> others = new HashMap<>();
         if (nodes.size() > checkers.orElse(Integer.MAX_VALUE)) {
             for (ProxyTarget target : checks.keySet()) {
@@ -107,9 +107,9 @@ final class CheckAssignment {
         }
     }
 
-    private Set<NodeId> nodes() {
+    private Set<NodeId> nodesWithSameChecks() {
         Set<NodeId> nodes = new TreeSet<>(Set.of(self));
-        peers.forEach((peer, other) -> {
+        peerFingerprints.forEach((peer, other) -> {
             if (isShared() && other == fingerprint) {
                 nodes.add(peer);
             }
@@ -136,7 +136,7 @@ final class CheckAssignment {
 
     /** Also returns true if this node cannot tell whether the peer checks the target. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
-        Set<NodeId> nodes = nodes();
+        Set<NodeId> nodes = nodesWithSameChecks();
         return !checks.containsKey(target)
                 || !nodes.contains(peer)
                 || nodes.size() <= checkers.orElse(Integer.MAX_VALUE)

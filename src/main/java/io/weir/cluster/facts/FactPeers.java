@@ -18,15 +18,15 @@ import java.util.random.RandomGenerator;
  */
 final class FactPeers {
 
-    private static final long ALONE_MS = 3_000;
+    private static final long READY_WITHOUT_PEERS_MS = 3_000;
 
     /** Gossip frames are small, because they are sent repeatedly and to many nodes. */
-    private static final int GOSSIP_BYTES = 8_000;
+    private static final int MAX_GOSSIP_BYTES = 8_000;
 
     /** With more peers than this, changes spread only by gossip. Sending them directly to each peer costs too much. */
     private static final int DIRECT_SEND_LIMIT = 16;
 
-    private static final long RETRY_MS = 1_000;
+    private static final long SYNC_RETRY_MS = 1_000;
 
     private static final class Peer {
         private boolean synced; // this node has fetched the peer's target state
@@ -54,7 +54,9 @@ final class FactPeers {
     }
 
     void updateReady(long now) {
-        ready |= peers.isEmpty() ? now - startedAt >= ALONE_MS : unsynced().isEmpty();
+        ready |= peers.isEmpty()
+                ? now - startedAt >= READY_WITHOUT_PEERS_MS
+                : unsynced().isEmpty();
     }
 
     boolean isReady() {
@@ -96,7 +98,7 @@ final class FactPeers {
     void spread(Set<FactKey> keys, long now) {
         List<AgedFact> facts = keys.stream().map(key -> store.aged(key, now)).toList();
         counters.sent += facts.size();
-        for (byte[] frame : FactWriter.facts(facts, GOSSIP_BYTES)) {
+        for (byte[] frame : FactWriter.facts(facts, MAX_GOSSIP_BYTES)) {
             network.gossip(frame);
             if (peers.size() <= DIRECT_SEND_LIMIT) {
                 toAll(frame);
@@ -120,7 +122,7 @@ final class FactPeers {
 
     void askSilent(long now) {
         peers.forEach((id, peer) -> {
-            if (!(peer.synced && peer.informed) && now - peer.askedAt >= RETRY_MS) {
+            if (!(peer.synced && peer.informed) && now - peer.askedAt >= SYNC_RETRY_MS) {
                 ask(id, now);
             }
         });

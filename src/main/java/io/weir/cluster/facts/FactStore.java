@@ -27,8 +27,8 @@ final class FactStore {
 
     static final int UNCONFIGURED_LIMIT = 4096;
 
-    private static final int STALE_AFTER = 6;
-    private static final int CONFIRM_AFTER = 2;
+    private static final int STALE_AFTER_INTERVALS = 6;
+    private static final int CONFIRM_AFTER_INTERVALS = 2;
     private static final int CONFIRM_LIMIT = 256;
 
     enum Outcome {
@@ -67,7 +67,7 @@ final class FactStore {
     }
 
     long staleMs() {
-        return STALE_AFTER * interval;
+        return STALE_AFTER_INTERVALS * interval;
     }
 
     Optional<SharedFact> get(FactKey key) {
@@ -145,7 +145,7 @@ final class FactStore {
     /** Lists the entries that will be deleted unless a peer confirms that it still has their targets configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
-                .filter(entry -> age(entry, now) >= CONFIRM_AFTER * interval)
+                .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)
                 .map(entry -> entry.key)
                 .limit(CONFIRM_LIMIT)
                 .toList();
@@ -153,7 +153,7 @@ final class FactStore {
 
     Optional<AgedFact> confirmed(FactKey key, long now) {
         return Optional.ofNullable(entries.get(key))
-                .filter(entry -> age(entry, now) < CONFIRM_AFTER * interval)
+                .filter(entry -> age(entry, now) < CONFIRM_AFTER_INTERVALS * interval)
                 .map(entry -> aged(entry, now));
     }
 
@@ -161,9 +161,9 @@ final class FactStore {
         return buckets.copy();
     }
 
-    List<AgedFact> in(long mask, long now) {
+    List<AgedFact> in(long bucketMask, long now) {
         return entries.values().stream()
-                .filter(entry -> entry.shared && (mask >>> entry.bucket & 1) != 0)
+                .filter(entry -> entry.shared && (bucketMask >>> entry.bucket & 1) != 0)
                 .map(entry -> aged(entry, now))
                 .toList();
     }

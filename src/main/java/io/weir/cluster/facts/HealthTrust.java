@@ -33,7 +33,7 @@ final class HealthTrust {
     private final FactListener listener;
     private boolean isHealthShared;
 
-    private final Set<NodeId> notSharing = new TreeSet<>();
+    private final Set<NodeId> peersNotSharingHealth = new TreeSet<>();
 
     HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, FactListener listener) {
         this.assignment = new CheckAssignment(local.self, sync.checkers(), this::reassigned);
@@ -51,7 +51,7 @@ final class HealthTrust {
     }
 
     void forget(NodeId peer) {
-        notSharing.remove(peer);
+        peersNotSharingHealth.remove(peer);
         assignment.forget(peer);
     }
 
@@ -75,8 +75,8 @@ final class HealthTrust {
     void peerReported(NodeId peer, long fingerprint, boolean sharesHealth) {
         assignment.peerReported(peer, fingerprint);
         if (sharesHealth) {
-            notSharing.remove(peer);
-        } else if (notSharing.add(peer)) {
+            peersNotSharingHealth.remove(peer);
+        } else if (peersNotSharingHealth.add(peer)) {
             recheckAllUntrusted();
         }
     }
@@ -93,7 +93,7 @@ final class HealthTrust {
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
-                        && !notSharing.contains(fact.node())
+                        && !peersNotSharingHealth.contains(fact.node())
                         && assignment.mayCheck(fact.node(), target);
     }
 

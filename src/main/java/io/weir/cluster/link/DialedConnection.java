@@ -18,7 +18,7 @@ final class DialedConnection implements AutoCloseable {
     private final Thread answers;
 
     private boolean hasWrittenData;
-    private volatile boolean waiting;
+    private volatile boolean awaitsKeepalive;
     private volatile long askedAt = System.nanoTime();
 
     DialedConnection(SocketChannel channel, Session session, LinkRefusals refusals) {
@@ -37,12 +37,14 @@ final class DialedConnection implements AutoCloseable {
         hasWrittenData = true;
     }
 
-    void askAndFlush(long everyMillis) throws IOException {
+    void flushWithKeepalive(long keepaliveIntervalMillis) throws IOException {
         long now = System.nanoTime();
-        if (hasWrittenData && !waiting && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(everyMillis)) {
+        if (hasWrittenData
+                && !awaitsKeepalive
+                && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(keepaliveIntervalMillis)) {
             session.writer().write(EncryptedFrame.ASK);
             askedAt = now;
-            waiting = true;
+            awaitsKeepalive = true;
             hasWrittenData = false;
         }
         session.writer().flush();
@@ -52,7 +54,7 @@ final class DialedConnection implements AutoCloseable {
     }
 
     boolean isSilent(long millis) {
-        return waiting && System.nanoTime() - askedAt > TimeUnit.MILLISECONDS.toNanos(millis);
+        return awaitsKeepalive && System.nanoTime() - askedAt > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     /** Shuts down the output and waits until the peer has read everything. */
@@ -69,7 +71,7 @@ final class DialedConnection implements AutoCloseable {
             Optional<EncryptedFrame> frame;
             while ((frame = session.reader().next(0)).isPresent()) {
                 LinkRefusal.MALFORMED.throwIf(frame.get().type() != EncryptedFrame.Type.ANSWER);
-                waiting = false;
+                awaitsKeepalive = false;
             }
         } catch (RefusedLinkException refused) {
             refusals.add(refused.refusal(), session.peer().describe());

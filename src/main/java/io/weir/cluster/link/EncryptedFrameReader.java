@@ -9,7 +9,7 @@ import java.util.Optional;
 final class EncryptedFrameReader {
 
     /** If a frame fails to decrypt, this many earlier nonces are tried. If one of them works, the frame is a replay. */
-    private static final int REMEMBERED = 64;
+    private static final int REPLAY_WINDOW = 64;
 
     private final InputStream in;
     private final Optional<SessionCipher> cipher;
@@ -48,6 +48,6 @@ final class EncryptedFrameReader {
         }
         LinkRefusal.WRONG_KEY.throwIf(key.frames() == 0);
         throw new RefusedLinkException(
-                key.isReplay(sealed, length, REMEMBERED) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
+                key.isReplay(sealed, length, REPLAY_WINDOW) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
     }
 }

@@ -35,7 +35,7 @@ record Handshake(
         Supplier<EphemeralKey> ephemeralKeys) {
 
     /** The limit is low, because the sender of an identity may not be authenticated yet. */
-    private static final int IDENTITY_BYTES = 1024;
+    private static final int MAX_IDENTITY_BYTES = 1024;
 
     /** Aborts the handshake by throwing an exception if the wrong node has answered. */
     interface AnswerCheck {
@@ -65,7 +65,7 @@ record Handshake(
         Reply reply = Reply.read(in);
         Optional<ClusterKey> key = keyring.byId(reply.key());
         LinkRefusal.UNKNOWN_VERSION.throwIf(reply.verdict() == Reply.Verdict.TOO_OLD);
-        LinkRefusal.NO_KEY.throwIf(reply.verdict() != Reply.Verdict.TAKEN || key.isEmpty() && !keyring.isEmpty());
+        LinkRefusal.NO_KEY.throwIf(reply.verdict() != Reply.Verdict.ACCEPTED || key.isEmpty() && !keyring.isEmpty());
         boolean exchangesKeys = reply.version() > Hello.FIRST;
         LinkRefusal.NO_FORWARD_SECRECY.throwIf(requireForwardSecrecy && !exchangesKeys);
         LinkRefusal.NO_KEY.throwIf(exchangesKeys && key.isEmpty());
@@ -75,7 +75,7 @@ record Handshake(
                 : SessionKeys.of(key, transcript);
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
-        Identity peer = identity(reader.next(IDENTITY_BYTES));
+        Identity peer = identity(reader.next(MAX_IDENTITY_BYTES));
         check.require(peer); // check first, so that a wrong node never receives this node's identity
         writer.send(new EncryptedFrame(
                 EncryptedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
@@ -104,8 +104,8 @@ record Handshake(
         }
         byte[] nonce = new byte[Hello.NONCE_BYTES];
         random.nextBytes(nonce);
-        Reply reply =
-                new Reply(version, Reply.Verdict.TAKEN, key.map(ClusterKey::id).orElse(0L), nonce);
+        Reply reply = new Reply(
+                version, Reply.Verdict.ACCEPTED, key.map(ClusterKey::id).orElse(0L), nonce);
         out.write(reply.bytes());
         Transcript transcript = new Transcript(hello, reply);
         SessionKeys keys = version > Hello.FIRST
@@ -114,7 +114,7 @@ record Handshake(
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCaller());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
-        Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
+        Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
         if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
             throw new DeclinedLinkException("the caller wanted another node");
         }

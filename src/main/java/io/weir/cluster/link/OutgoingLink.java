@@ -183,7 +183,7 @@ public final class OutgoingLink implements AutoCloseable {
                 outgoing.write(frame.get());
             }
             if (frame.isEmpty() || queue.isEmpty()) {
-                outgoing.askAndFlush(ASK_MILLIS);
+                outgoing.flushWithKeepalive(ASK_MILLIS);
             }
         }
         outgoing.finish(SILENCE_MILLIS);

@@ -51,11 +51,11 @@ final class PendingHandshakes {
 
     Caller enter(InetAddress address, Runnable hangUp) {
         Caller caller = new Caller(address, hangUp);
-        admit(caller).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
+        addAndEvict(caller).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
         return caller;
     }
 
-    private synchronized Optional<Caller> admit(Caller caller) {
+    private synchronized Optional<Caller> addAndEvict(Caller caller) {
         Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
         Optional<Caller> evicted = Optional.empty();
         List<Caller> sameAddress = queue.stream()

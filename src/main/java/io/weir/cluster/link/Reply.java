@@ -12,7 +12,7 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
     /** The result code. A reply that refuses the connection is not authenticated, so it could be forged. */
     enum Verdict {
-        TAKEN,
+        ACCEPTED,
         /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
         /** The caller's protocol version is too old. Version 1 lacks this code, and reports an unknown version. */

@@ -17,7 +17,7 @@ public record History(Map<String, Header> all) {
     static final int KEPT = 200;
 
     /** Revisions can be large, because they include access lists. */
-    private static final int KEPT_BYTES = 128 << 20;
+    private static final int MAX_TOTAL_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
 
@@ -151,7 +151,7 @@ public record History(Map<String, Header> all) {
     }
 
     private static int kept(Header head) {
-        return Math.clamp(KEPT_BYTES / head.size(), MIN_KEPT, KEPT);
+        return Math.clamp(MAX_TOTAL_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
     /** Returns the number up to which revisions may be deleted. The {@link #lost} revisions are always kept. */

@@ -104,7 +104,7 @@ class HandshakeTest {
     void a_server_that_knows_the_key_id_but_not_the_key_is_refused() {
         byte[] reply = new Reply(
                         Hello.FIRST,
-                        Reply.Verdict.TAKEN,
+                        Reply.Verdict.ACCEPTED,
                         Pair.ONE.keys().getFirst().id(),
                         new byte[32])
                 .bytes();
@@ -122,7 +122,7 @@ class HandshakeTest {
 
     @Test
     void a_server_cannot_downgrade_a_client_to_unencrypted_frames() {
-        byte[] reply = new Reply(Hello.FIRST, Reply.Verdict.TAKEN, 0, new byte[32]).bytes();
+        byte[] reply = new Reply(Hello.FIRST, Reply.Verdict.ACCEPTED, 0, new byte[32]).bytes();
         refused(
                 LinkRefusal.NO_KEY,
                 () -> Pair.handshake(Pair.CALLER, Pair.ONE)
