@@ -21,7 +21,7 @@ public final class BackupMarks {
         return AnnotatedList.of(group, backups, Set.of());
     }
 
-    /** Whether {@code target}, an element of {@code targets}, is a backup by configuration or by SRV priority. */
+    /** {@code targets} must be the list that {@link #attach} returned, because a copy has no marks. */
     public static boolean isBackup(Group group, List<TargetStatus> targets, TargetStatus target) {
         Set<Endpoint> marked = AnnotatedList.note(targets, Set.of());
         return group.options(target.target()).backup()

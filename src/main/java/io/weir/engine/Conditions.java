@@ -17,11 +17,10 @@ import java.util.stream.Stream;
  * The runtime state of targets. A target that is in none of the maps has its configured weight. Times are milliseconds
  * of the engine's clock.
  *
- * @param health the results of health checks
  * @param forced the operator's health overrides: true is healthy, false is administratively down
  * @param circuits the circuit breakers. An absent circuit is closed and has no errors
  * @param drains the latest drain of each target. A finished drain stays until the target is drained again or removed
- * @param backSince when each recovering target began to recover; absent once it has its full weight
+ * @param backSince when each target's slow start began. The entry is removed once the target has its full weight
  * @param balances unused and always empty, because the data path implements the least-connections algorithm itself
  * @param tallies the latest counters of each endpoint
  */
@@ -88,7 +87,6 @@ public record Conditions(
         return new Conditions(health, forced, circuits, drains, backSince, balances, other);
     }
 
-    /** Returns the targets whose values differ between the two maps, sorted. */
     public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
         if (before == after) {
             return List.of();

@@ -49,7 +49,7 @@ public sealed interface Notice {
         NAME_TAKEN
     }
 
-    /** Creates a notice for each change of a target's health, override, circuit or drain between two snapshots. */
+    /** Creates a notice for each change of a target's health, override, circuit or drain. */
     static List<Notice> between(Conditions before, Conditions after) {
         List<Notice> notices = new ArrayList<>();
         for (ProxyTarget target : Conditions.differing(before.health(), after.health())) {

@@ -15,7 +15,7 @@ public final class NoticeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
 
-    /** The size of the queue of state changes. It is large because a host failure can affect many targets at once. */
+    /** The queue of notices is large, because a host failure can affect many targets at once. */
     public static final int CAPACITY = 4096;
 
     private final Subscription<Notice> notices;

@@ -11,7 +11,6 @@ public final class RefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public enum Reason {
-        /** No configuration has been applied yet. */
         NOT_CONFIGURED,
         UNKNOWN_PROXY,
         UNKNOWN_ROUTE,

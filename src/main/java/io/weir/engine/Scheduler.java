@@ -53,7 +53,7 @@ public final class Scheduler implements AutoCloseable {
         return add(name, NO_DELAY, RETRY_DELAY, task, true);
     }
 
-    /** Passes each event of a subscription to a consumer. A failure does not delay the next event. */
+    /** After the consumer fails, the next event follows without a pause. */
     public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
         Task consumeNext = () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer);
         return add(name, NO_DELAY, Duration.ZERO, consumeNext, true);
@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // ExecutorService.close() would interrupt a running task if this thread is interrupted. An empty task runs
-            // after the running one, and join() waits for it without reacting to an interrupt.
+            // Wait for the running task by queuing an empty task behind it. ExecutorService.close() also waits, but it
+            // interrupts the running task if this thread is interrupted.
             CompletableFuture.runAsync(() -> {}, job.thread()).join();
             job.thread().close();
         }

@@ -33,7 +33,6 @@ import java.util.stream.Stream;
  * @param hooks the attachment status of each network interface, sorted by name
  * @param targets the endpoints by their index in the data path, including removed targets that still have connections
  * @param proxyNames the proxies' names by their number in the data path
- * @param conditions the runtime state of the targets
  * @param lastError the latest unresolved error
  * @param errors the number of errors since the start
  * @param refusals the number of refused commands since the start
@@ -85,7 +84,6 @@ public record Snapshot(
             this(proxy, number, targets, routes, List.of());
         }
 
-        /** Whether all targets have the same effective weights as in the other status. */
         public boolean hasWeightsOf(ProxyStatus other) {
             if (this == other) {
                 return true;
@@ -111,7 +109,6 @@ public record Snapshot(
             return 1 + routes.size() + sniRoutes.size();
         }
 
-        /** Returns the element of {@link #groups} at this index. */
         private List<TargetStatus> group(int index) {
             if (index == 0) {
                 return targets;
@@ -121,7 +118,6 @@ public record Snapshot(
                     : sniRoutes.get(index - 1 - routes.size()).targets();
         }
 
-        /** Returns the weights of all targets in a range of {@link #groups}. The end is exclusive. */
         private List<Integer> weights(int startGroup, int endGroup) {
             List<Integer> weights = new ArrayList<>();
             for (int i = startGroup; i < endGroup; i++) {
@@ -188,8 +184,8 @@ public record Snapshot(
     }
 
     /**
-     * Whether {@code others} and {@link #proxies} have the same elements, compared by identity. This works because a
-     * new snapshot reuses the previous snapshot's objects if only counters have changed.
+     * Compares {@code others} with {@link #proxies} by the identity of the elements. If only counters have changed, a
+     * new snapshot reuses the elements of the snapshot before it.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         return proxies.size() == others.size()

@@ -40,7 +40,6 @@ final class Apportionment {
         return shares;
     }
 
-    /** Adds 1 to each of the {@code units} shares with the largest remainders. On a tie the earlier share wins. */
     private static void addLeftover(int[] shares, long[] remainders, int units) {
         long[] sorted = remainders.clone();
         Arrays.sort(sorted);

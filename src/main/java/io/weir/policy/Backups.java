@@ -33,9 +33,9 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. An unhealthy target still counts as available if only a peer reports the
-         * failure, or if its first check is pending. Such weak evidence must not activate a backup, because with
-         * {@code :failback false} the traffic would never switch back.
+         * An unhealthy target still counts as available if only a peer reports the failure, or if its first check is
+         * pending. Such weak evidence must not activate a backup, because with {@code :failback false} the traffic
+         * would never switch back.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -46,7 +46,6 @@ public record Backups(int minTargets, UseBackups use) {
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
-    /** Returns the group's targets, and marks each backup as excluded unless it is needed. */
     public List<Candidate> applied(List<Member> members) {
         if (members.stream().allMatch(member -> member.rank() == PRIMARY)) {
             return members.stream().map(Member::candidate).toList();
@@ -57,11 +56,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /**
-     * Selects the targets that get traffic in place of unavailable primaries. Normally only available targets can be
-     * selected. If no target is available, a failing target can be selected, because it is better than none. Drained
-     * and disabled targets are never selected.
-     */
+    /** If no target is available, a failing target can be activated, because it is better than none. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

@@ -4,7 +4,6 @@ package io.weir.policy;
 public enum Cause {
     /** The operator drained the target; existing connections continue. */
     DRAINED(true, "drained", "drained"),
-    /** The operator declared the target down. */
     ADMINISTRATIVELY_DOWN(true, "administratively down", "disabled"),
     /** The target's host name has no address. */
     UNRESOLVED(true, "unresolved", "unresolved"),
@@ -30,7 +29,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether a target with this cause is never used, even as a last resort. False for UNHEALTHY, for example. */
+    /** A target with a firm cause is never used, even as a last resort. */
     boolean isFirm() {
         return firm;
     }

@@ -17,7 +17,6 @@ public final class CheckShare {
 
     private CheckShare() {}
 
-    /** Returns the {@code count} nodes that check the target, or all nodes if there are fewer. */
     public static Set<NodeId> checkers(ProxyTarget target, Collection<NodeId> nodes, int count) {
         long hash = Fnv1a.hash(target.proxy() + " " + target.endpoint());
         return nodes.stream()

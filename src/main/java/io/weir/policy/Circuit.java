@@ -173,7 +173,7 @@ public sealed interface Circuit {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }
 
-    /** Applies the circuit's state to a target: an open circuit excludes it, and a half-open one lowers its weight. */
+    /** An open circuit excludes the target, and a half-open circuit lowers its weight. */
     default Candidate applied(Candidate candidate, CircuitBreaker breaker, long now) {
         return switch (this) {
             case Closed closed -> candidate;

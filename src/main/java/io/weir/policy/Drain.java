@@ -145,7 +145,7 @@ public sealed interface Drain {
         return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }
 
-    /** Adds a peer's connections to the drain's initial count, if the peer first reports after the drain has begun. */
+    /** Adds a peer's first report of its connections to the drain's initial count. */
     default Drain joined(long connections) {
         return withCourse(course().joined(connections));
     }

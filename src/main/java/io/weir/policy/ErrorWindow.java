@@ -17,7 +17,6 @@ public record ErrorWindow(List<Bucket> buckets) {
         buckets = List.copyOf(buckets);
     }
 
-    /** Adds a sample, and removes the buckets that are older than the window. */
     ErrorWindow plus(Sample sample, Duration length, long now) {
         List<Bucket> kept = new ArrayList<>(buckets);
         kept.removeIf(bucket -> bucket.start() <= now - length.toMillis());

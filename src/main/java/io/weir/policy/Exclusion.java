@@ -25,7 +25,7 @@ public record Exclusion(Cause cause, String detail) {
         }
     }
 
-    /** Creates the exclusion of an unhealthy target from the error of its last check, which may be empty. */
+    /** @param error the error of the target's last health check; may be empty */
     public static Exclusion unhealthy(String error) {
         return new Exclusion(Cause.UNHEALTHY, error);
     }

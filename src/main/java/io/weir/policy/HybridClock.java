@@ -28,7 +28,7 @@ public record HybridClock(HybridTime time) {
                 : new HybridClock(time.next(time.node()));
     }
 
-    /** Advances the clock after a timestamp has arrived from a peer. */
+    /** Advances the clock to a timestamp that a peer has sent. */
     public HybridClock heard(HybridTime other, long wall) {
         boolean isLater =
                 other.millis() > time.millis() || other.millis() == time.millis() && other.counter() > time.counter();
@@ -37,17 +37,14 @@ public record HybridClock(HybridTime time) {
                 : this;
     }
 
-    /**
-     * Returns a timestamp for overwriting a value whose timestamp is {@code known}. The result is the clock's time, or
-     * the timestamp just after {@code known} if the clock is not later.
-     */
+    /** Returns a timestamp that is later than {@code known}, even if this clock is behind {@code known}. */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)
                 .map(other -> other.next(time.node()))
                 .orElse(time);
     }
 
-    /** Whether a timestamp is too far ahead, which means that the peer's clock or the local one is wrong. */
+    /** If true, either the peer's clock or the local clock is wrong. */
     public static boolean isAhead(HybridTime other, long wall) {
         return other.millis() - TOLERATED_MS > wall;
     }

@@ -26,7 +26,6 @@ public record HybridTime(long millis, int counter, NodeId node) implements Compa
         }
     }
 
-    /** The next timestamp after this one, issued by the given node. */
     HybridTime next(NodeId by) {
         return counter == Integer.MAX_VALUE
                 ? new HybridTime(millis + 1, 0, by)

@@ -87,7 +87,6 @@ public record Imbalance(List<Load> loads, int absent) {
         return weights;
     }
 
-    /** Reduces non-negative numbers in proportion, if their sum exceeds {@code most}. */
     public static int[] limited(int[] wanted, int most) {
         return IntStream.of(wanted).sum() <= most ? wanted : Apportionment.of(wanted, most);
     }

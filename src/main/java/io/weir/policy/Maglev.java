@@ -89,9 +89,9 @@ public final class Maglev {
         private final long[] taken;
 
         /**
-         * The last free slots. Probing takes about {@code size / left} steps, and {@link #nearestFree} takes
-         * {@code left} slower steps. So the array's length, at which the search switches, grows with the square root of
-         * the size. The length affects only the speed, not the table.
+         * Lists the free slots once the table is nearly full. From then on, {@link #nearestFree} replaces probing. With
+         * n free slots, probing takes about size / n steps and {@code nearestFree} takes n, so the best length grows
+         * with the square root of the size. The length does not affect the resulting table.
          */
         private final int[] last;
 
@@ -148,9 +148,9 @@ public final class Maglev {
         }
 
         /**
-         * Returns the same slot as {@link #nextFree}, which would have to walk through most of a nearly full table. The
-         * size is prime, so the number of steps to each of the {@code left} free slots can be computed instead:
-         * {@code next + steps * skip = slot}, so {@code steps = (slot - next) / skip}, modulo the size.
+         * Finds the same slot as {@link #nextFree}, but without probing through a nearly full table. Probing would
+         * reach a slot after {@code (slot - next) / skip} steps, modulo the prime size. The free slot with the fewest
+         * steps wins.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {
@@ -190,7 +190,7 @@ public final class Maglev {
         }
     }
 
-    /** Hashes a text with FNV-1a and mixes the result, because FNV alone spreads short texts badly. */
+    /** FNV-1a alone spreads short texts badly. */
     static long hash(String text) {
         return mix(Fnv1a.hash(text));
     }

@@ -13,15 +13,11 @@ public final class Recovery {
 
     private Recovery() {}
 
-    /**
-     * Returns the percentage of its weight that a target gets now, if it became available at {@code since}. Each 25 %
-     * step lasts {@code step}; a step of zero gives the full weight at once.
-     */
+    /** @param step how long each 25 % step lasts; zero gives the full weight at once */
     public static int percent(long since, Duration step, long now) {
         return 100 * stage(since, step, now) / STEPS;
     }
 
-    /** The time of the next increase of the target's weight; empty if the weight is already at 100 %. */
     public static OptionalLong nextChange(long since, Duration step, long now) {
         int stage = stage(since, step, now);
         return stage == STEPS ? OptionalLong.empty() : OptionalLong.of(since + stage * step.toMillis());

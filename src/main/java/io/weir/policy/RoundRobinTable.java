@@ -82,7 +82,6 @@ public final class RoundRobinTable {
         return phases;
     }
 
-    /** Returns the greatest common divisor, or 1 if all numbers are 0. */
     public static int divisor(int[] numbers) {
         int divisor = 0;
         for (int number : numbers) {

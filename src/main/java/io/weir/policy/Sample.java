@@ -42,8 +42,8 @@ public record Sample(long started, long concluded, long errors) {
     }
 
     /**
-     * Returns {@code errors / concluded}, capped at 1. The cap is needed because a handshake can succeed in one sample,
-     * and its connection can be reset in the next. The second sample then has an error without a handshake.
+     * Returns {@code errors / concluded}, capped at 1. Errors can outnumber handshakes, because a connection's reset
+     * can fall into a later sample than its handshake.
      */
     public double errorRate() {
         return errors == 0 ? 0 : (double) errors / Math.max(errors, concluded);

@@ -20,7 +20,7 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Groups with more targets get at most {@link #LARGEST_FOR_MANY} slots. The largest table takes 30 ms to fill. */
+    /** Above this many targets, the table size is capped, because the largest table takes 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;
@@ -49,10 +49,6 @@ public final class TableSize {
         return List.copyOf(choices);
     }
 
-    /**
-     * Returns the smallest of the {@link #SIZES}, from 4,099 up, that gives every target at least 100 slots. If the
-     * largest allowed size is too small for that, returns that size.
-     */
     private static int best(int[] weights) {
         long total = 0;
         int smallest = Integer.MAX_VALUE;

@@ -35,7 +35,6 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
                 passedAt.isEmpty() && all.concluded() - all.errors() >= wanted ? OptionalLong.of(now) : passedAt);
     }
 
-    /** Whether the results of some connections are still unknown. */
     boolean isOutstanding() {
         return seen.started() > seen.concluded();
     }
@@ -49,7 +48,6 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }
 
-    /** Returns when the target will reach its full weight. Its weight doubles every {@code stepMs} milliseconds. */
     long fullAt(long stepMs) {
         int needed = 0;
         while (firstShare * (1L << needed) < 1) {

@@ -5,9 +5,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tells whether a target is only presumed unhealthy, and why. A target is presumed unhealthy if it counts as unhealthy
- * although this node's own checks do not say so. Such a target gets new connections only if its group has no healthy
- * target left.
+ * Why a target is presumed unhealthy although this node's own checks have not failed. Such a target gets new
+ * connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
     /** The target's status, healthy or unhealthy, is not in doubt. */
@@ -19,9 +18,6 @@ public enum UnhealthyOrigin {
 
     /**
      * Puts targets that are only presumed unhealthy back into service, if their group has no healthy target.
-     *
-     * <p>First, this method readmits the targets that only a peer reports as failed ({@link #REPORTED}). If the group
-     * still has no healthy target, it readmits the targets that have not been checked yet ({@link #UNCHECKED}).
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets are never used. An unchecked target may

@@ -128,7 +128,7 @@ public final class Weights {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
-        // This compensated sum rounds differently from "+". Nodes of all versions must compute the same weights.
+        // DoubleSummaryStatistics rounds differently from "+". All Weir versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
@@ -183,14 +183,13 @@ public final class Weights {
         return isUnusable(candidate, rejects) ? 0 : candidate.configured();
     }
 
-    /** Whether the target must get no connections even if no healthy target is left. */
     private static boolean isUnusable(Candidate candidate, boolean rejects) {
         return rejects ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
     }
 
     /**
-     * Converts the targets' shares to integers. If all shares are integers already, they are kept, so that a healthy
-     * group has exactly its configured weights. Otherwise they are scaled up before rounding, to preserve precision.
+     * Keeps integer shares unchanged, so that a healthy group has exactly its configured weights. Fractional shares are
+     * scaled up before rounding, to preserve precision.
      */
     private static int[] parts(double[] exact) {
         DoubleSummaryStatistics all = new DoubleSummaryStatistics(); // a plain sum would round differently

@@ -53,7 +53,7 @@ public record Adjustment(
         return halfOpenShare.isPresent() ? result.halfOpen(halfOpenShare.getAsDouble()) : result;
     }
 
-    /** Computes an adjustment for each target whose current weight differs from its configured weight. */
+    /** Omits the targets that have their configured weight. */
     static Map<ProxyTarget, Adjustment> all(State state, long now) {
         Conditions conditions = state.conditions();
         Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().own(), own -> own.status() == Status.UNKNOWN);

@@ -62,7 +62,6 @@ public record CheckResults(
         return here == null || here.status() == Status.UNKNOWN ? null : here;
     }
 
-    /** Returns the error of a target's failed health check, with the name of the peer if a peer ran the check. */
     public String text(ProxyTarget target, HealthStatus health) {
         return health.text(peer -> reports.get(target) instanceof Report report ? report.peerName : peer.name());
     }
@@ -76,7 +75,6 @@ public record CheckResults(
         return isUnchecked ? UnhealthyOrigin.UNCHECKED : UnhealthyOrigin.NONE;
     }
 
-    /** Returns the result of this node's own health checks of the target, or UNKNOWN if there is none. */
     public Status status(ProxyTarget target) {
         return Optional.ofNullable(own.get(target)).map(HealthStatus::status).orElse(Status.UNKNOWN);
     }
@@ -100,13 +98,12 @@ public record CheckResults(
         return failures;
     }
 
-    /** Whether the target is healthy here and no peer reports a failed check. Its checks may then be left to peers. */
+    /** This node may leave the health checks of an undisputed target to its peers. */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
     }
 
-    /** Whether the latest report about the target is a failure that a peer or an operator has reported. */
     boolean isFailedForPeer(ProxyTarget target) {
         Report report = reports.get(target);
         return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());

@@ -18,8 +18,8 @@ import java.util.function.Function;
  * @param counts the number of connections that each peer still has to each drained target
  * @param connections the number of this node's connections to each newly drained target; filled in by the engine
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that are no longer shared. The engine discards the peers' state of these kinds
- *     before it applies the rest of the update
+ * @param unshared the kinds of state that this node has stopped sharing. The engine first discards all state of these
+ *     kinds that came from peers, and then applies this update
  * @param names gives each node's display name
  */
 public record ClusterUpdate(
@@ -46,7 +46,6 @@ public record ClusterUpdate(
         this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
     }
 
-    /** Creates the update that discards the peers' reports of the kinds of state that this node no longer shares. */
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
         return new ClusterUpdate(
                 self,
@@ -72,7 +71,7 @@ public record ClusterUpdate(
         draining = draining.map(Set::copyOf);
     }
 
-    /** The peers' connection counts for one drain, which is identified by its start time. */
+    /** @param drain the start time of the drain, which serves as its id */
     public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
         public PeersCounted {
             connections = Map.copyOf(connections);

@@ -32,7 +32,7 @@ final class ConfigValidation {
 
     private ConfigValidation() {}
 
-    /** Validates a configuration and returns it. Proxies that are unchanged since {@code state} are skipped. */
+    /** Skips the proxies that are already running unchanged. */
     static Desired checked(Desired desired, State state) {
         Map<String, Proxy> named = state.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
         Function<Proxy, Optional<Proxy>> previous = proxy -> Optional.ofNullable(named.get(proxy.name()));
@@ -52,11 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in the prefixes of each access list that only names a file. The prefixes come from a running proxy that has
-     * already loaded that file. The file is not opened, because API callers must not be able to make the node read
-     * arbitrary files.
-     *
-     * @throws RefusedException if no running proxy uses that file
+     * Fills in each access list that only names a file, by copying the prefixes from a running proxy. This method never
+     * opens the file, because API callers must not be able to make the node read arbitrary files.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
@@ -98,10 +95,6 @@ final class ConfigValidation {
         }
     }
 
-    /**
-     * Checks the {@link PoolRules} for each changed proxy, or for all proxies if the global settings have changed. A
-     * proxy with session persistence or access lists is always checked, as a change to another proxy can affect it.
-     */
     private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isChanged) {
         boolean hasSameSettings = state.desired().isPresent() && state.settings() == desired.settings();
         PoolRules rules = new PoolRules(desired.settings());
@@ -123,8 +116,8 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // A source route can select clients by host name. Refuse such a route if it is new and its name has not
-            // been looked up yet. Any finished lookup is enough, even one that found no address.
+            // A new route that selects clients by host name needs a finished DNS lookup of that name. The lookup need
+            // not have found an address.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

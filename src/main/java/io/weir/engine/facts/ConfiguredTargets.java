@@ -21,7 +21,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Returns all targets. The former addresses of a host name are included, because DNS may return them again. */
+    /** Includes the former addresses of host names, because DNS may return them again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(observed.endpoints(proxy), observed.formerEndpoints(proxy))
@@ -29,7 +29,7 @@ final class ConfiguredTargets {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the targets that a configuration change removes. For speed, compares only changed proxies and routes. */
+    /** For speed, compares only the proxies and routes that have changed. */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());
         Map<String, Proxy> changed = new HashMap<>();
@@ -48,7 +48,6 @@ final class ConfiguredTargets {
         return removed;
     }
 
-    /** Returns those of the given targets that {@link #of} would not list. */
     static Set<ProxyTarget> missing(Set<ProxyTarget> targets, Desired desired, Observed observed) {
         Map<String, Set<Endpoint>> byProxy = new HashMap<>();
         targets.forEach(target ->
@@ -76,7 +75,7 @@ final class ConfiguredTargets {
         return gone;
     }
 
-    /** Returns the endpoints that may be gone: those of the earlier groups that were removed or got other targets. */
+    /** Returns the endpoints of the groups that were removed or changed. Other groups may still use them. */
     private static Set<Endpoint> candidates(List<Group> earlier, List<Group> later, Observed observed) {
         int[] positions = Alignment.of(later, earlier);
         Set<Endpoint> candidates = new HashSet<>();

@@ -41,18 +41,18 @@ public sealed interface Event {
 
     record AddProxy(Proxy proxy) implements Command {}
 
-    /** Removes a proxy. New connections stop, and established ones continue. */
+    /** Established connections continue. */
     record RemoveProxy(String name) implements Command {}
 
     record AddRoute(String proxy, SourceRoute route) implements Command {}
 
     record RemoveRoute(String proxy, SourceRoute.Source source) implements Command {}
 
-    /** Replaces the targets and weights of a source route. An empty {@code route} means the proxy's default targets. */
+    /** An empty {@code route} means the proxy's default group. */
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
-     * Changes the weight of one target. If {@code source} and {@code hostname} are empty, the default group is used.
+     * Applies to the proxy's default group if {@code source} and {@code hostname} are both empty.
      *
      * @param hostname the name of an SNI route, normalized as in {@link SniRoute}
      * @param target the target's destination as text, or the target's configured name
@@ -65,10 +65,10 @@ public sealed interface Event {
 
     record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** Removes an SNI route. The host name must be normalized as in {@link SniRoute}. */
+    /** The host name must be normalized as in {@link SniRoute}. */
     record RemoveSniRoute(String proxy, String hostname) implements Command {}
 
-    /** Replaces the targets of an SNI route. The host name must be normalized as in {@link SniRoute}. */
+    /** The host name must be normalized as in {@link SniRoute}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
     /** Attaches the data path to interfaces, even if no listener uses them or an operator detached them earlier. */
@@ -88,17 +88,15 @@ public sealed interface Event {
     /** Enables or disables flow events and per-flow totals. */
     record EnableStatistics(boolean enabled) implements Command {}
 
-    /** Sets rate limits for new connections. An omitted limit stays unchanged. */
+    /** An omitted limit stays unchanged. */
     record LimitRates(RateLimits limits) implements Command {}
 
     record ClearRateLimits() implements Command {}
 
-    /** Forces a target to count as healthy or unhealthy. An empty {@code healthy} removes the override. */
+    /** An empty {@code healthy} removes the override. */
     record ForceHealth(String proxy, Endpoint target, Optional<Boolean> healthy) implements Command {}
 
     /**
-     * Stops new connections to a target. Existing connections continue.
-     *
      * @param proxy the proxy; empty for every proxy that has the target
      * @param timeout the drain's timeout; empty for the configured one
      * @param connections the number of the target's connections in each proxy; the engine sets this field
@@ -120,13 +118,12 @@ public sealed interface Event {
         }
     }
 
-    /** Cancels a drain, so that the target gets new connections again. */
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 
     /** Replaces the temporary weights of a proxy that is being rebalanced. */
     record Steer(String proxy, Steering steering) implements Command {}
 
-    /** Opens, closes or resets a target's circuit breaker. An empty {@code proxy} means all proxies. */
+    /** An empty {@code proxy} means all proxies. */
     record ForceCircuit(Optional<String> proxy, Endpoint target, CircuitAction action) implements Command {}
 
     enum CircuitAction {
@@ -146,7 +143,6 @@ public sealed interface Event {
     /**
      * Counters of the data path, which the engine reads periodically.
      *
-     * @param tallies the counters of each target
      * @param samples the handshake counts since the previous reading, by proxy and target. A target with no
      *     handshakes may have no entry.
      * @param remaining the number of connections that each draining target still has

@@ -44,7 +44,7 @@ public final class Failovers {
     }
 
     /**
-     * Starts and ends the drains of replaced targets. Returns the same state instance if nothing changes.
+     * Returns the same state instance if no drain starts or ends.
      *
      * @param planned the proxies with the weights that were computed for this state
      */
@@ -75,7 +75,6 @@ public final class Failovers {
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
 
-    /** Adds a group's targets to {@code needed} if they serve traffic, or to {@code replaced} if a backup took over. */
     private void classify(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
         int serving = IntStream.range(0, targets.size())
@@ -102,13 +101,7 @@ public final class Failovers {
         return state.adjustment(key).exclusions().stream().allMatch(Exclusion.FAILED_OVER::equals);
     }
 
-    /**
-     * Whether a target's failure is certain enough to drain the target. A drain affects all nodes, so a failed health
-     * check normally counts only if a peer sees the failure too.
-     *
-     * <p>This node decides alone if it has no live peer, if it does not share health results, if an operator has marked
-     * the target down, or if the target's circuit breaker is open.
-     */
+    /** A drain affects all nodes, so a failed health check normally counts only if a peer sees the failure too. */
     private boolean hasFailedForAll(ProxyTarget target) {
         boolean decidesAlone = state.drainingPeers().isEmpty()
                 || !state.settings().control().cluster().sync().health()

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // No result means that the checks have stopped. Drop the status then, unless it is UNKNOWN: the target may
-            // have been removed and added again, and must still wait for its first check.
+            // A null result means that the target's checks have stopped. An UNKNOWN status must survive that: the
+            // target may have been removed and added again, and must then still wait for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -74,15 +74,14 @@ final class HealthFold {
         return with(state, before.withReports(StateMaps.merged(before.reports(), changed)), changed.keySet(), now);
     }
 
-    /** Discards the peers' health reports, so that only this node's own health checks count. */
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
         return with(state, before.withReports(Map.of()), before.reports().keySet(), now);
     }
 
     /**
-     * Marks the targets in {@code added} as unchecked, so that they get no connections before their first health check.
-     * Existing targets are not marked: if checks are turned on for them, they keep serving until a check fails.
+     * An unchecked target gets no connections before its first health check. Only new targets are marked as unchecked,
+     * so that turning checks on does not take existing targets out of service.
      */
     static State withUnchecked(State state, Set<ProxyTarget> added) {
         if (added.isEmpty()) {
@@ -111,8 +110,8 @@ final class HealthFold {
     }
 
     /**
-     * Applies new lists of discovered targets. If the proxy has health checks, a new target waits for its first check
-     * and then begins slow start. A returning target counts as new, because another server may now have its address.
+     * A newly discovered target waits for its first health check, and then begins slow start. A target that is listed
+     * again after a removal counts as new, because another server may now have its address.
      */
     static State discovered(State state, Map<String, Listing> sources, long now) {
         State next = state.with(state.observed().withSources(sources));
@@ -131,7 +130,6 @@ final class HealthFold {
         return marked.with(marked.conditions().withBackSince(backSince));
     }
 
-    /** Stores health check results, and begins slow start for targets that are no longer down. */
     private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
         Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
@@ -154,8 +152,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is certainly down. A peer's report counts only after this node has verified it, because a
-     * false report would otherwise send a healthy target through slow start.
+     * A peer's report counts only after this node has verified it. Otherwise a false report would send a healthy target
+     * through slow start.
      */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;

@@ -31,7 +31,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** Returns this member as a target. Its weight is multiplied by {@code source.weight()}, a percentage. */
+        /** The weight of {@code source} is a percentage that scales this member's weight. */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

@@ -18,9 +18,7 @@ import java.util.stream.Stream;
 /**
  * The observed state of the host and its network.
  *
- * @param links all interfaces, by name
  * @param paths the interface that leads to each target
- * @param names the addresses of host names
  * @param former each name's earlier addresses. Weir keeps their health and drain state, in case DNS returns them again
  * @param sources the discovered targets, keyed by their source, such as {@code file:web.json}
  */
@@ -52,14 +50,13 @@ public record Observed(
         return new Observed(links, paths, names, former, other);
     }
 
-    /** Returns the targets of the SRV records or the file that {@code destination} names; otherwise none. */
     public Listing listing(Destination destination) {
         return destination instanceof Destination.Named named
                 ? sources.getOrDefault(named.host(), Listing.EMPTY)
                 : Listing.EMPTY;
     }
 
-    /** Returns a target's endpoints, sorted so that all nodes agree on the order. Empty for an unresolved name. */
+    /** Sorts the endpoints, so that all nodes agree on their order. An unresolved name has none. */
     public List<Endpoint> endpoints(Target target) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> List.of(fixed.endpoint());
@@ -85,7 +82,6 @@ public record Observed(
         return endpoints(proxy).map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
     }
 
-    /** Returns a proxy's former endpoints, which DNS or service discovery no longer lists but may list again. */
     Stream<Endpoint> formerEndpoints(Proxy proxy) {
         return former.isEmpty() && sources.isEmpty()
                 ? Stream.of()
@@ -97,7 +93,7 @@ public record Observed(
         return withNames(more, Map.of());
     }
 
-    /** Returns a copy with these DNS results added, or this same instance if they change nothing. */
+    /** Returns this same instance if nothing changes, because callers compare by identity. */
     public Observed withNames(Map<String, List<IpAddress>> more, Map<String, List<IpAddress>> moreFormer) {
         Map<String, List<IpAddress>> allNames = merged(names, more);
         Map<String, List<IpAddress>> allFormer = merged(former, moreFormer);
@@ -120,7 +116,6 @@ public record Observed(
         return proxy.withLoopback(proxy.listen().interfacesAmong(networks));
     }
 
-    /** Returns the client prefixes that a source route matches. A host name yields one prefix per address. */
     public List<Cidr> prefixes(Source source) {
         return switch (source) {
             case Source.Prefix prefix -> List.of(prefix.cidr());

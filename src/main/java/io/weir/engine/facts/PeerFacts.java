@@ -25,7 +25,6 @@ record PeerFacts(
         drains = Map.copyOf(drains);
     }
 
-    /** A cluster-wide drain, with the number of connections that each peer has reported for it. */
     record SharedDrain(SharedFact.Drain drain, Map<NodeId, Long> connections) {}
 
     boolean isEmpty() {
@@ -44,7 +43,6 @@ record PeerFacts(
         return new PeerFacts(draining, circuits, other);
     }
 
-    /** Returns the total number of connections that the peers still have to a draining target. */
     long remaining(ProxyTarget target) {
         Map<NodeId, Long> reported = connections(target);
         return draining.stream()
@@ -52,7 +50,6 @@ record PeerFacts(
                 .sum();
     }
 
-    /** Returns the peers that have not yet reported how many connections they have to this draining target. */
     Set<NodeId> uncounted(ProxyTarget target) {
         Set<NodeId> uncounted = new HashSet<>(draining);
         uncounted.removeAll(connections(target).keySet());

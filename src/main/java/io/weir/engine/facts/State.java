@@ -25,16 +25,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The engine's complete state. After a restart, the configuration and the interfaces are absent until they are read.
- * Until then, the engine keeps the forwarding that the previous process set up.
+ * The engine's complete state. After a restart, the configuration and the interfaces are absent at first.
  *
  * @param desired the configuration, including all runtime changes
  * @param overrides the interfaces that the operator attached (true) or detached (false)
- * @param conditions the runtime state of the targets, such as their health and drains
  * @param adjustments how {@code conditions} currently changes the targets' weights
- * @param peers the circuit breaker and drain state last received from the peers
- * @param checks the check results from which the targets' health is derived
- * @param steering the temporary weights of each proxy that is being rebalanced
  */
 public record State(
         Optional<Desired> desired,
@@ -63,7 +58,6 @@ public record State(
         overrides = Map.copyOf(overrides);
     }
 
-    /** Creates the state from what was saved before a restart. The result has no configuration yet. */
     static State of(Event.Restored restored, Observed observed) {
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
@@ -79,14 +73,13 @@ public record State(
                 Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
     }
 
-    /** Returns the target state to send to peers. Omits check failures caused by this host, such as a missing route. */
+    /** Omits the check failures that this host has caused, for example by a missing route. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
         return conditions.withHealth(health);
     }
 
-    /** Whether both the configuration and the interfaces are known. Only then can the BPF maps be computed. */
     public boolean isComplete() {
         return desired.isPresent() && links().isPresent();
     }
@@ -96,12 +89,10 @@ public record State(
                 new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
     }
 
-    /** @throws RefusedException if no configuration has been applied yet */
     public Settings settings() {
         return requireDesired().settings();
     }
 
-    /** Empty until a configuration has been applied. */
     public List<Proxy> proxies() {
         return desired.map(Desired::proxies).orElse(List.of());
     }
@@ -110,7 +101,6 @@ public record State(
         return settings().control().health().recoveryStep();
     }
 
-    /** Finds an endpoint among the targets of the named proxy, or of all proxies. */
     public List<ProxyTarget> find(Optional<String> proxy, Endpoint endpoint) {
         return proxies().stream()
                 .filter(candidate -> proxy.isEmpty() || proxy.get().equals(candidate.name()))
@@ -147,7 +137,6 @@ public record State(
         return linkIndex(name) != 0;
     }
 
-    /** Returns the kernel's index of an interface, or 0 if the interface is not known. */
     public int linkIndex(String name) {
         return links().orElse(Map.of()).get(name) instanceof Event.Link link ? link.index() : 0;
     }
@@ -230,7 +219,7 @@ public record State(
         return new State(desired, overrides, observed, conditions, adjustments, other, checks, steering);
     }
 
-    /** Advances the state to the given time, by recomputing time-dependent weights such as those of slow start. */
+    /** Recomputes the weights that depend on time, such as those of slow start. */
     public State at(long now) {
         if (desired.isEmpty() || hasNoTargetState() && adjustments.isEmpty()) {
             return this;
@@ -244,16 +233,12 @@ public record State(
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
-    /**
-     * Returns those of the given targets that are not configured. The addresses that a host name resolved to earlier
-     * count as configured. Returns none until the configuration is known.
-     */
+    /** The former addresses of a host name count as configured. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
         return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
                 .orElse(Set.of());
     }
 
-    /** Discards the runtime state of targets that are no longer configured. */
     State withConfiguredTargetsOnly() {
         if (hasNoTargetState() && peers.isEmpty() || desired.isEmpty()) {
             return this;

@@ -194,7 +194,6 @@ public final class StateFold {
                 "the selected group of proxy '" + set.proxy() + "' has no target " + set.target());
     }
 
-    /** Attaches or detaches interfaces. A missing interface can only be detached, and only if it is still in use. */
     private static State overridden(State state, List<String> names, boolean attached) {
         for (String name : names) {
             boolean isMissing = state.links().isPresent() && !state.hasLink(name);

@@ -14,7 +14,7 @@ public final class StateMaps {
 
     private StateMaps() {}
 
-    /** Returns the keys whose values match, in a mutable set. */
+    /** The result is mutable. */
     public static <K, V> Set<K> keys(Map<K, V> map, Predicate<V> matches) {
         Set<K> keys = new HashSet<>();
         map.forEach((key, value) -> {
@@ -29,7 +29,7 @@ public final class StateMaps {
         return keys(conditions.health(), health -> health.status() == HealthTrack.Status.UNHEALTHY);
     }
 
-    /** Filters a map by target. Returns the same map instance if no entry is removed. */
+    /** Returns the same map instance if no entry is removed. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
             return map;

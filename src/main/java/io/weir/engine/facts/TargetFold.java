@@ -28,7 +28,6 @@ final class TargetFold {
 
     private TargetFold() {}
 
-    /** Counts failed health checks as errors for the circuit breakers. {@code state.desired()} must be present. */
     static State failed(State state, Event.ChecksFailed failed, long now) {
         Map<String, CircuitBreaker> breakers = state.breakers();
         Map<ProxyTarget, Circuit> next = new HashMap<>();
@@ -42,7 +41,6 @@ final class TargetFold {
         return withCircuits(state, next, now);
     }
 
-    /** Updates circuit breakers and drains from the data path's counters. {@code state.desired()} must be present. */
     static State counted(State state, Event.Counted counted, long now) {
         Set<String> withCircuits = state.conditions().circuits().keySet().stream()
                 .map(ProxyTarget::proxy)
@@ -69,10 +67,6 @@ final class TargetFold {
         return state.with(conditions.withDrains(drains).withTallies(counted.tallies()));
     }
 
-    /**
-     * Applies new states of circuit breakers. When a circuit closes, its target begins slow start. A closed
-     * circuit without errors is the default, so it is not stored.
-     */
     static State withCircuits(State state, Map<ProxyTarget, Circuit> next, long now) {
         Conditions conditions = state.conditions();
         Map<ProxyTarget, Circuit> circuits = new HashMap<>(conditions.circuits());
@@ -113,7 +107,6 @@ final class TargetFold {
         return state.withDrains(after).with(state.peers().withDrains(counts));
     }
 
-    /** Starts a drain, but does not restart one that is in progress. */
     static Transition<Drain> startDrain(@Nullable Drain previous, Drain.Event.Start start, long now) {
         return previous == null
                 ? new Transition<>(Transition.Outcome.CHANGED, Drain.start(start, now), "drained by the operator")
@@ -166,7 +159,6 @@ final class TargetFold {
         return targets;
     }
 
-    /** Returns each target's state after a command. Throws if the command is refused for all of the targets. */
     private static <S> Map<ProxyTarget, S> transitions(
             List<ProxyTarget> targets, Function<ProxyTarget, Transition<S>> command) {
         Map<ProxyTarget, S> states = new HashMap<>();

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The {@code :allow} and {@code :deny} lists of a proxy. Two instances are compared only by their checksum, so that the
+ * The {@code :allow} and {@code :deny} lists of a proxy. {@code equals} compares only the checksum, so that the
  * prefixes never have to be read back from the kernel.
  *
  * @param id a checksum of both lists, or 0 if there are none

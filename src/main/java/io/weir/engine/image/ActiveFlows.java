@@ -6,8 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Counts the active flows of targets, for drains and before a removed target's map entry is reused. Targets and proxies
- * are given by their numbers in the data path. A failed read throws {@link DataplaneException}.
+ * Counts the active flows of targets. The engine needs the counts to finish a drain, and to free the map entry of a
+ * removed target.
+ *
+ * <p>The methods identify targets and proxies by their numbers in the data path. A failed read throws
+ * {@link DataplaneException}.
  */
 public interface ActiveFlows {
 

@@ -17,7 +17,7 @@ public interface Dataplane extends AutoCloseable {
      */
     Image read();
 
-    /** Applies one write. Writes are idempotent. After a failure, the engine reads the maps back. */
+    /** Writes are idempotent. After a failure, the engine reads the maps back. */
     void apply(Write write);
 
     /** Removes map entries that have become unused. Called after all writes of a change. */

@@ -27,7 +27,6 @@ import java.util.Set;
  * @param routes the source routes and SNI routes
  * @param ports the PORT_* bits of bpf/abi/abi.h, by port number
  * @param hooks how the data path is attached, by interface name
- * @param parameters the timeouts and flags
  */
 public record Image(
         Map<Integer, Endpoint> targets,
@@ -64,7 +63,7 @@ public record Image(
 
     /**
      * The position of one Maglev table in the array of all tables. {@link #EMPTY} means "no table". An {@link Image}
-     * never contains {@code EMPTY}, because an image omits the target groups that have no targets.
+     * omits groups without a table, so it never contains {@code EMPTY}.
      */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
@@ -145,7 +144,7 @@ public record Image(
 
     public record Service(int proxy, int group, ServiceOptions options) {}
 
-    /** The map key of a route. A route selects connections by their source address or by their SNI server name. */
+    /** The map key of a route. */
     public sealed interface Match {
         int proxy();
     }
@@ -173,7 +172,7 @@ public record Image(
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
-     * The global settings of the data path. The generation counter is omitted, because it is incremented automatically.
+     * The global settings of the data path.
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
      * @param hashKey the secret key of the hash that chooses a target
@@ -181,8 +180,8 @@ public record Image(
      *     connections
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring the interfaces that have lost their listeners, but stay attached for their open connections. Each
-     *     is mapped to the ids of the proxies that used to listen there. Deleted proxies are omitted
+     * @param retiring the interfaces that have lost their listeners, but stay attached for their open connections. The
+     *     key is the interface index. The value has the ids of the existing proxies that once listened there
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -213,7 +212,6 @@ public record Image(
         }
     }
 
-    /** An immutable list of integers, backed by an int array to avoid boxing. */
     private static final class PackedIndices extends AbstractList<Integer> implements RandomAccess {
 
         private final int[] values;

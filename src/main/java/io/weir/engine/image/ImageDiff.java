@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * entry ever refers to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes,
  * listeners and attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
  *
- * <p>Listeners and routes can overlap. The most specific one is added first and removed last. Otherwise a wider one
- * would briefly get connections that belong to the more specific one.
+ * <p>Several listeners or routes can match the same connection. The most specific entry is added first and removed
+ * last, so that a wider entry never gets its connections.
  */
 public final class ImageDiff {
 
@@ -42,7 +42,7 @@ public final class ImageDiff {
             .thenComparingInt(Image.ServiceKey::port)
             .thenComparing(Image.ServiceKey::protocol);
 
-    /** The rank of a listener without a VIP starts here, above the ranks of all port ranges. */
+    /** Exceeds every rank of a port range, so that listeners without a VIP sort last. */
     private static final int WITHOUT_VIP = 32;
 
     private static final int LONGEST_PREFIX = 128;
@@ -54,7 +54,6 @@ public final class ImageDiff {
     private final Map<Image.ServiceKey, Image.Service> newServices;
     private final Map<Image.Match, Image.Route> newRoutes;
 
-    /** The numbers of the target groups that new or changed listeners and routes use. */
     private final Set<Integer> groupsOfNewUsers = new HashSet<>();
 
     private ImageDiff(Image installed, Image image) {
@@ -123,7 +122,6 @@ public final class ImageDiff {
         sorted.forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
     }
 
-    /** Returns the entries of {@code after} that are missing from {@code before} or have a different value there. */
     private static <K, V> Map<K, V> changed(Map<K, V> before, Map<K, V> after) {
         Map<K, V> changed = new HashMap<>();
         SharedMap.without(after, before).forEach((key, value) -> {
@@ -143,8 +141,8 @@ public final class ImageDiff {
     }
 
     /**
-     * Ranks listeners as the data path tries them (see {@code bpf/select/listener.h}): VIPs before interfaces, and
-     * within each a single port first, then blocks of ports from small to large.
+     * Ranks listeners as the data path tries them (see {@code bpf/select/listener.h}). Listeners with a VIP come first.
+     * Otherwise, the listener with fewer ports comes first.
      */
     private static int rank(Image.ServiceKey key) {
         int byPorts = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();

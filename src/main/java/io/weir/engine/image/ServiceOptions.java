@@ -75,7 +75,6 @@ public record ServiceOptions(
         CROSS_FAMILY,
         LOCAL_CLIENTS;
 
-        /** Returns the flag's value in {@code enum service_flag}. */
         public int bit() {
             return 1 << ordinal();
         }

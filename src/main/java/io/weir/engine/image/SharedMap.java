@@ -106,7 +106,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         };
     }
 
-    /** Iterates over all pieces. Returns copies of the entries, so that callers cannot change the map. */
+    /** Copies each entry, so that callers cannot change the map. */
     private final class Entries implements Iterator<Entry<K, V>> {
 
         private final Iterator<Map<K, V>> remaining = pieces.iterator();
@@ -146,7 +146,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return pieces.get(piece(key)).get(key);
         }
 
-        /** Sets a value, or removes the key if the value is null. Returns the previous value. */
+        /** A null value removes the key. Returns the replaced value. */
         public @Nullable V put(K key, @Nullable V value) {
             int piece = piece(key);
             V old = pieces.get(piece).get(key);

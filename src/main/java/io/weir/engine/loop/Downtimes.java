@@ -43,7 +43,7 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /** Records which targets went down or came up. Compares by identity, which cheaply skips unrelated changes. */
+    /** Compares the states' parts by identity, which cheaply skips unrelated changes. */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -54,8 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the removed targets. Finding them is slow, so skip the search if all targets in "periods" still have a
-        // health result, which a removed target would have lost.
+        // The search for removed targets is slow. A removed target has no health result, so skip the search if every
+        // target in "periods" still has one.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -67,7 +67,7 @@ public final class Engine implements AutoCloseable {
         return mailbox.put(command);
     }
 
-    /** Queues an observation, such as a health check result. This never blocks or fails. */
+    /** Never blocks or fails. */
     public void report(Fact fact) {
         mailbox.put(fact);
     }
@@ -125,7 +125,6 @@ public final class Engine implements AutoCloseable {
         return publisher.routes.subscribe(capacity);
     }
 
-    /** Runs the loop in a thread of its own until {@link #close}. */
     public synchronized Engine start() {
         if (thread.getState() == Thread.State.NEW && !closed) {
             thread.start();

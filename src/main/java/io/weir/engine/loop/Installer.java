@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach or detach. {@code backoff} delays only retries of the same write. */
+    /** {@code backoff} delays only retries of the same attach or detach. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -42,7 +42,6 @@ final class Installer {
         this.dataplane = dataplane;
     }
 
-    /** Returns what is installed, and reads it from the kernel if it is unknown. May throw DataplaneException. */
     Image installed() {
         if (installed.isEmpty()) {
             installed = Optional.of(dataplane.read());
@@ -73,14 +72,11 @@ final class Installer {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Whether the kernel is known to have exactly these map contents and attachments. */
     boolean holds(Image image) {
         return hookFailures.isEmpty() && installed.filter(image::equals).isPresent();
     }
 
     /**
-     * Writes the differences between the installed map contents and the given ones.
-     *
      * @return the error of each attach or detach that failed for the first time, by interface name
      * @throws DataplaneException if any other write fails
      */
@@ -95,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // If attaching to another interface has failed, do not detach: a rollback would need this one.
+                // After a failure on another interface, stay attached here, because a rollback may follow.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }
@@ -109,8 +105,8 @@ final class Installer {
     }
 
     /**
-     * Lists the writes that turn {@code before} into {@code image}. Also repeats each attach or detach that failed
-     * earlier, even if the two images agree, because the failed call may have changed the kernel's state.
+     * Repeats each attach or detach that failed earlier, even if {@code before} and {@code image} agree about that
+     * interface. The failed call may have changed the kernel's state.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));
@@ -147,7 +143,6 @@ final class Installer {
         dataplane.networkChanged();
     }
 
-    /** Returns when to retry a failed attach or detach, or {@link Long#MAX_VALUE} if none has failed. */
     long retryAt() {
         return hookFailures.values().stream()
                 .mapToLong(failure -> failure.backoff().retryAt())
@@ -159,7 +154,6 @@ final class Installer {
         return hookFailures.values().stream().map(HookFailure::message).sorted().findFirst();
     }
 
-    /** Returns the status of each interface that is attached or should be, sorted by name. */
     List<HookStatus> hookStatuses(State state, ImagePlan plan) {
         Map<String, Attachment> reported = dataplane.attachments();
         Map<String, Hook> hooks = installed.map(Image::hooks).orElse(Map.of());

@@ -41,7 +41,6 @@ final class Mailbox {
     private final Map<Class<? extends Fact>, Deque<Merged>> facts = new LinkedHashMap<>();
     private boolean closed;
 
-    /** Queues a command. The returned future fails immediately if the queue is full or closed. */
     synchronized CompletableFuture<Snapshot> put(Command command) {
         if (closed) {
             return CompletableFuture.failedFuture(closed());
@@ -57,8 +56,8 @@ final class Mailbox {
     }
 
     /**
-     * Queues a fact, and merges entries as a merge sort does: two facts become a pair, two pairs a group of four, and
-     * so on. Each merge copies both entries, so merging every fact into one entry would take quadratic time.
+     * Merges queued facts as a merge sort does: two facts become a pair, two pairs a group of four, and so on. Each
+     * merge copies its inputs, so merging every new fact into a single entry would take quadratic time.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
@@ -80,8 +79,8 @@ final class Mailbox {
     }
 
     /**
-     * Splits commands into batches, in order. A command that may have to be rolled back gets its own batch, so that no
-     * other command is rolled back with it. Returns at least one batch.
+     * A replacement of the configuration gets its own batch, so that its rollback undoes no other command. The result
+     * has at least one batch, which may be empty.
      */
     static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
         List<List<PendingCommand>> batches = new ArrayList<>();
@@ -104,18 +103,13 @@ final class Mailbox {
         return taken;
     }
 
-    /**
-     * Waits until an event arrives, the timeout expires or the mailbox is closed. May return early.
-     *
-     * @param takesCommands whether to return at once if a command is already queued
-     */
+    /** May return early. If {@code takesCommands} is false, waits even though commands are queued. */
     synchronized void await(long milliseconds, boolean takesCommands) throws InterruptedException {
         if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {
             TimeUnit.MILLISECONDS.timedWait(this, milliseconds);
         }
     }
 
-    /** Fails all queued commands, and refuses any that arrive later. */
     void close() {
         synchronized (this) {
             closed = true;

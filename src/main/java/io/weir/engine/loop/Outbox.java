@@ -26,7 +26,7 @@ public interface Outbox {
 
     void decided(List<Decision> decisions);
 
-    /** Sends the operator's health overrides. An empty value removes a target's override. */
+    /** An empty value removes a target's health override. */
     void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
 
     /** For each drained target, sends the number of this node's remaining connections. */

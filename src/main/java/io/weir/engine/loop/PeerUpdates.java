@@ -30,7 +30,6 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting changes. {@link #send} will report how the targets' state differs from {@code conditions}. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -58,7 +57,6 @@ final class PeerUpdates {
         }
     }
 
-    /** Sends the collected changes to the peers, and starts collecting again. */
     void send(State after) {
         Conditions now = after.conditions();
         List<Decision> decisions = new ArrayList<>(checked);
@@ -90,7 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // A missing route concerns only this host. For failed checks, peers get the result, which they can verify.
+            // Peers must not copy a circuit that opened because of a missing route or failed checks. The route concerns
+            // only this host. Check results are sent separately, so that peers can verify them.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 /** Periodically reads the data path's counters, for circuit breakers and for targets that are being drained. */
 final class PeriodicCounts {
 
-    /** How often counters are read for circuit breakers, which need a reading at least every second. */
+    /** Circuit breakers need a reading at least every second. */
     private static final long CIRCUITS_EVERY_MS = 500;
 
     private final TargetCounters tallies;
@@ -67,7 +67,7 @@ final class PeriodicCounts {
         return next;
     }
 
-    /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
+    /** A failed read throws, and is retried after the next interval. */
     Optional<Event.Counted> due(State state, ImagePlan plan, long now) {
         boolean circuits = wantsCircuits(state) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
@@ -112,7 +112,6 @@ final class PeriodicCounts {
         }
     }
 
-    /** Counts a target's active flows by proxy name. If {@code only} is present, only that proxy is counted. */
     private Map<String, Long> connections(Optional<String> only, Endpoint target, Ids ids) {
         Map<Integer, Long> former = countsOfFormerProxies(ids);
         Map<String, Long> connections = new HashMap<>();
@@ -125,9 +124,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections whose proxy id is no longer in use, by target index. When a proxy's listener changes, the
-     * proxy gets a new id, but its connections keep the old id. Weir can then no longer tell which proxy these
-     * connections belong to. To be safe, every drain of their target waits for them, whichever proxy the drain is for.
+     * Counts the connections that have an obsolete proxy id, by target index. A proxy gets a new id when its listener
+     * changes, but its connections keep the old id. These connections could belong to any proxy, so every drain of
+     * their target waits for them.
      */
     private Map<Integer, Long> countsOfFormerProxies(Ids ids) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
@@ -159,7 +158,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns the growth of a target's counters. Zero if they decreased, as when a new target reuses the index. */
+    /** Counters can decrease when a new target reuses the index of a removed target. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;
@@ -196,7 +195,6 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Connections are counted while a drain runs, and after its timeout for as long as some remain. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

@@ -44,7 +44,7 @@ final class Reconciliation {
     private State state = State.UNKNOWN;
     private Optional<ImagePlan> plan = Optional.empty();
     private Backoff backoff = Backoff.NONE;
-    /** Whether the network has changed and the data path's cached next hops have not been invalidated yet. */
+    /** Stays true until the data path's cached next hops have been invalidated. */
     private boolean networkChanged;
 
     /** The targets of replicated flows. The next update of the BPF maps must give each of these targets an index. */
@@ -66,12 +66,10 @@ final class Reconciliation {
         this.peerUpdates = new PeerUpdates(outbox);
     }
 
-    /** Whether the host's interfaces are known. Until they are, commands stay queued. */
     boolean isReady() {
         return state.links().isPresent();
     }
 
-    /** Returns when the next timer is due: either a retry, or a read of the data path's counters. */
     long nextAt() {
         return Math.min(retryAt(), countsAt);
     }
@@ -105,7 +103,7 @@ final class Reconciliation {
         return facts.size() + commands.size();
     }
 
-    /** Publishes a snapshot after an internal error. If publishing fails, the next iteration tries again. */
+    /** If publishing fails too, the next iteration tries again. */
     private void publishAfter(RuntimeException broken) {
         try {
             publish();
@@ -115,8 +113,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies the peers' events, and then the local ones. Only changes after the latest {@code peerUpdates.begin()} are
-     * sent to the peers. Calling it again between the two steps keeps the peers from getting their own changes back.
+     * Applies the peers' events before the local ones. The second {@code peerUpdates.begin()} forgets the changes that
+     * came from peers, so that they are not sent back.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -156,7 +154,7 @@ final class Reconciliation {
         }
     }
 
-    /** Invalidates the cached next hops if the network has changed. If that fails, it is retried within a second. */
+    /** A failure is retried within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -196,7 +194,6 @@ final class Reconciliation {
 
     private void reconcile(List<PendingCommand> commands, Set<Integer> idle, long now) {
         State before = state;
-        // A failed batch is rolled back only if it replaces an existing configuration.
         boolean mustRollBack = before.isComplete() && commands.stream().anyMatch(PendingCommand::isReplace);
         try {
             Installed installed = installed(idle, now);
@@ -236,7 +233,7 @@ final class Reconciliation {
         return new Installed(installer.installed(), idle, replicas.targets(), oldest, retirementChecks.isDue(now));
     }
 
-    /** Writes the planned changes to the kernel. Returns new attach and detach errors, by interface name. */
+    /** Returns the new attach and detach errors, by interface name. */
     private Map<String, String> install(long now) {
         Map<String, String> hookErrors =
                 plan.isPresent() ? installer.install(plan.get().image(), now) : Map.of();
@@ -245,7 +242,6 @@ final class Reconciliation {
         return hookErrors;
     }
 
-    /** Restores the previous state. Writes that fail here are retried later. */
     private void rollBack(State before, long now) {
         state = before;
         try {
@@ -308,8 +304,8 @@ final class Reconciliation {
     }
 
     /**
-     * Returns the attach errors that make a command fail. An interface that Weir chose only to receive the targets'
-     * replies is optional, because Weir can translate the replies at egress instead.
+     * A command succeeds even if Weir cannot attach to an interface that it chose only for the targets' replies. Weir
+     * can translate those replies at egress instead.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

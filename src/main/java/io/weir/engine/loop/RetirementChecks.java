@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Checks whether a removed target still has flows. Does the same for an interface that has lost its listeners. The
- * checks are rate-limited, because each one blocks the engine's thread.
+ * Checks whether flows still use a removed target, or an interface that has lost its listeners. The checks are
+ * rate-limited, because they block the engine's thread.
  */
 final class RetirementChecks {
 

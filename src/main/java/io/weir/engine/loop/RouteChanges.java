@@ -74,7 +74,6 @@ final class RouteChanges {
         changes.addAll(removals.values());
     }
 
-    /** Whether two groups have the same targets and options. The order of the targets is ignored. */
     private static boolean isLike(Group one, Group other) {
         return one.equals(other)
                 || one.options().equals(other.options())

@@ -48,7 +48,6 @@ final class SnapshotPublisher {
         return latestState;
     }
 
-    /** Waits until a newer snapshot is published, the timeout expires or {@link #wake} is called. */
     synchronized Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
         if (latest.generation() == generation) {
             wait(Math.max(1, timeout.toMillis()));
@@ -78,7 +77,7 @@ final class SnapshotPublisher {
         refusals++;
     }
 
-    /** Publishes the next snapshot, but does not wake the threads that wait for it. Call {@link #wake} for that. */
+    /** Does not wake the threads that wait for a snapshot. Call {@link #wake} for that. */
     void publish(State state, Optional<ImagePlan> plan, Installer installer) {
         Snapshot before = latest;
         downtimes.update(latestState, state);
@@ -103,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. The engine keeps its state for a while, but publishes no health
-     * notices for it: peers stop checking a removed target, and then report it as healthy even if it is down.
+     * A target that service discovery has removed must cause no health notices. Peers stop checking such a target, and
+     * then report it as healthy even if it is down.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number.
  *
- * <p>If all listeners and routes of a group switch to the same new group, the new group inherits the number. One map
- * write then updates them all. If only some switch, the new group gets a new number, so the others keep their targets.
+ * <p>If all listeners and routes of an old group switch to the same new group, the new group inherits the number. One
+ * map write then updates them all. Otherwise the new group needs a number of its own.
  */
 final class GroupNumbers {
 
@@ -64,7 +64,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Decrements a group's reference count. Make all {@link #claim} calls first, so that no used group is freed. */
+    /** Make all {@link #claim} calls first, so that no used group is freed. */
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
             tables.use(kind, -1);
@@ -83,14 +83,12 @@ final class GroupNumbers {
         }
     }
 
-    /** The groups that no listener or route uses any more. */
     Set<GroupKind> gone() {
         Set<GroupKind> gone = new LinkedHashSet<>(released);
         gone.removeIf(kind -> pool.uses(of(kind)) > 0);
         return gone;
     }
 
-    /** Returns the BPF map entries that point these groups at their Maglev tables. */
     Map<GroupKey, Slice> slices(Set<GroupKind> kinds) {
         Map<GroupKey, Slice> slices = new LinkedHashMap<>();
         for (GroupKind kind : kinds) {
@@ -103,7 +101,7 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Frees the numbers of unused groups, and gives each new group a number. Call after all claims and releases. */
+    /** Call this after all claims and releases. */
     void settle() {
         for (GroupKind kind : gone()) {
             freed.put(of(kind), now);

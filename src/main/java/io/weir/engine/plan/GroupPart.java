@@ -15,7 +15,7 @@ import java.util.Map;
  */
 record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
 
-    /** Adds the targets' {@code :max-connections} to {@code limits}, by target index. The lowest limit wins. */
+    /** {@code limits} is keyed by target index. */
     void addLimits(Map<Integer, Integer> limits) {
         if (group.options().isEmpty()) {
             return;

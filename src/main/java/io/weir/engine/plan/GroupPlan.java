@@ -42,8 +42,6 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             new Exclusion(Cause.UNRESOLVED, "in :mode :dsr a target needs the listener's port");
 
     /**
-     * One address of a target, with its effective weight.
-     *
      * @param endpoint the address and port; empty while the host name is unresolved
      * @param keepsDatagrams whether existing UDP flows and persistence entries stay on the target at weight zero
      */
@@ -63,7 +61,6 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
 
-        /** Whether all weights are zero, so that the target group needs no lookup table. */
         boolean isEmpty() {
             for (Member member : members) {
                 if (member.weight() != 0) {
@@ -129,7 +126,6 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 demand(planned, clientFamily, servingFamily(planned, Family.V6, inputs), order));
     }
 
-    /** Returns the servers discovered for a configured target, sorted by tier, or else the target itself. */
     private static List<Server> servers(Target entry, Observed observed) {
         List<Listing.Member> members = observed.listing(entry.destination()).members();
         return members.isEmpty()
@@ -184,9 +180,9 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether a target that gets no new clients keeps its UDP flows and persistence entries. It does so during a drain.
-     * With stored persistence, it also does so if it is excluded only by a finished drain or by weight 0. FTP needs
-     * that: an open control connection can start data connections, which must reach the same server.
+     * Whether an excluded target keeps its UDP flows and persistence entries. With stored persistence, even a fully
+     * drained target keeps them. FTP needs that, because a client's data connections must reach the same server as its
+     * control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -231,12 +227,11 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         return effective.reason() instanceof Weights.Reason.Excluded excluded && excluded.isLast();
     }
 
-    /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
     static boolean isReachable(Endpoint endpoint, State state) {
         return endpoint.zone().isEmpty() || state.hasLink(endpoint.zone().get());
     }
 
-    /** Collects the weights for the IPv4 or IPv6 table. An endpoint listed twice gets the sum of its weights. */
+    /** An endpoint that is listed twice gets the sum of its weights. */
     private static TableDemand demand(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();

@@ -46,8 +46,7 @@ public record Hooks(Set<String> replies) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state).keySet()) {
-            // Use TC mode on the loopback interface if Weir attaches there for local clients, or automatically for the
-            // targets' replies. That interface has no native XDP, and its packets have partial checksums.
+            // The loopback interface has no native XDP, and its packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyForReplies(state, name)
                             || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -65,7 +64,7 @@ public record Hooks(Set<String> replies) {
         return hooks;
     }
 
-    /** Returns the interfaces that Weir should attach to, each with its reasons. Some may not exist at the moment. */
+    /** Includes interfaces that do not exist at the moment. */
     public Map<String, Set<Purpose>> purposes(State state) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Set<String> listening = new HashSet<>();
@@ -80,10 +79,9 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces that Weir must attach to in order to see the targets' replies.
      *
-     * <p>A target on this host is a special case. Its replies normally go to the client's address, so Weir sees them as
-     * they leave the host. With source NAT, the replies can go to a local address instead. They then pass only through
-     * the loopback interface, so Weir must attach to it. This happens for flows that are translated between IPv4 and
-     * IPv6, and for source NAT flows that this node has taken over from a peer.
+     * <p>A target on this host normally replies to the client's address, and Weir sees the replies as they leave the
+     * host. Two kinds of flows get their replies at a local address instead, and so need the loopback interface: flows
+     * translated between IPv4 and IPv6, and source NAT flows taken over from a peer.
      *
      * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
      * interface. Translated connections that are still open to a target on this host then hang.
@@ -102,7 +100,6 @@ public record Hooks(Set<String> replies) {
         return List.copyOf(names);
     }
 
-    /** Whether this interface was chosen from the routing table, and only to receive the targets' replies. */
     public boolean isOnlyForReplies(State state, String name) {
         return state.settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state).get(name));
@@ -116,7 +113,7 @@ public record Hooks(Set<String> replies) {
         return state.links().orElseThrow().values().stream().anyMatch(link -> link.index() == hook.interfaceIndex());
     }
 
-    /** Keeps the previous process's attachments at startup, until the interfaces of the targets' replies are known. */
+    /** Keeps the attachments from before a restart, until the routes to the targets are known. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {
@@ -125,7 +122,6 @@ public record Hooks(Set<String> replies) {
         });
     }
 
-    /** Whether an attached interface still exists with the same name and index. */
     static boolean exists(State state, String name, Hook hook) {
         return state.linkIndex(name) == hook.interfaceIndex();
     }

@@ -33,7 +33,6 @@ public record Ids(
 
     /**
      * @param ids the map index of each target, including removed targets that may still have flows
-     * @param endpoints the endpoint of each target, by map index
      * @param ports how many targets use each port
      * @param pool the map indices, and how many target groups refer to each
      */
@@ -48,7 +47,6 @@ public record Ids(
      *
      * @param byKey finds a table by its targets and weights
      * @param bySlots finds a table by its contents
-     * @param uses the contents and the reference count of each table
      * @param freed the time at which each slice was freed. A packet in flight may still read these slices
      * @param space the parts of the array that are in use
      */
@@ -62,8 +60,7 @@ public record Ids(
     /**
      * The allocation of numeric ids to target groups.
      *
-     * @param numbers the id of each target group. A {@link GroupKind} identifies a group by its Maglev lookup tables,
-     *     so groups with the same tables share an id
+     * @param numbers the id of each target group. Groups with the same Maglev tables share an id
      * @param pool the ids, and how many listeners and routes refer to each
      * @param freed the time at which each id was freed. A packet in flight may still use these ids
      */
@@ -82,7 +79,7 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The inputs of a Maglev table. A member with weight zero gets no table slot, but keeps its existing UDP flows. */
+    /** A member with weight zero gets no table slot, but keeps its existing UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {
@@ -107,7 +104,6 @@ public record Ids(
         }
     }
 
-    /** Counts the TCP and UDP targets that use one port. */
     public record PortUse(int tcp, int udp) {
         static final PortUse NONE = new PortUse(0, 0);
 

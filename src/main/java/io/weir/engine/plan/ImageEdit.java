@@ -35,7 +35,6 @@ import java.util.stream.Stream;
  * Builds the next {@link Image} (the desired contents of the BPF maps) by editing the previous one, {@code base}.
  *
  * @param groups the target groups, which must already have their ids
- * @param parts the proxies, groups and routes that were added or removed
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
@@ -43,8 +42,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int ROUTES = 262_144;
 
     /**
-     * The maximum number of configured source NAT addresses: half the capacity of their BPF map. The rest is for
-     * addresses that Weir chooses itself, addresses of peers, and removed addresses that flows still use.
+     * Configured source NAT addresses may fill half of their BPF map. The other half is for addresses that Weir chooses
+     * itself, addresses of peers, and removed addresses that flows still use.
      */
     private static final int SOURCES = 128;
 

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
  *
  * @param basis the state from which the map contents were computed
  * @param parts the results for each proxy, in configuration order
- * @param retirements the interfaces that stay attached for the connections of removed listeners
  */
 public record ImagePlan(
         Image image, Ids ids, State basis, List<ProxyPart> parts, Hooks hooks, Retirements retirements) {
@@ -43,10 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /**
-     * Whether the BPF maps ({@code installed}) match this plan. If they do, {@link #ids} already has every id that is
-     * in use, so the next plan need not collect the ids from the maps.
-     */
+    /** If this plan is installed, {@link #ids} has every id that is in use, and the maps need not be searched. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -55,7 +51,6 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** Returns the results for the proxies that {@code difference} does not affect. The next plan can reuse them. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

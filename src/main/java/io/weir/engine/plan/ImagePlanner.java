@@ -99,7 +99,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed);
     }
 
-    /** Allocates ids and tables for new and changed proxies. Must precede the releases, which could free shared ids. */
+    /** Must run before the old proxies release their ids and tables, because new proxies may share them. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));

@@ -36,7 +36,7 @@ final class ListenerPorts {
         this.previousTargets = previous.targets().pool();
     }
 
-    /** Marks the ports of new listeners. {@code claimed} has the indices of the targets that serve each port range. */
+    /** @param claimed the indices of the targets that serve each port range */
     void mark(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed) {
         Map<PortRange, Integer> marks = new HashMap<>();
         for (ProxyPart part : added) {
@@ -50,7 +50,6 @@ final class ListenerPorts {
         });
     }
 
-    /** Unmarks the ports of former listeners that have no flows left. */
     void expire(State state, Set<Integer> idleTargets, long now) {
         long delayMs = ReuseDelay.targetMs(state.settings());
         Set<PortRange> inUse = new HashSet<>();
@@ -69,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus all targets that are not in the configuration. Flows taken over from a peer can use
-     * those targets. The ports of these flows are unknown here, so any of them might be the removed listener's.
+     * A flow taken over from a peer can go to a target that is not configured here. Such a flow may use the removed
+     * listener's port, so the port must stay marked while any unconfigured target has flows.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -80,7 +79,6 @@ final class ListenerPorts {
         return all;
     }
 
-    /** Removes the target indices that were just freed from all ports. */
     void forget(Set<Integer> gone) {
         if (gone.isEmpty()) {
             return;
@@ -117,11 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The maps store flags for each port, not
-     * ranges. So this method merges adjacent ports with equal flags into one range.
-     *
-     * <p>It merges only where a range may have been configured. The maps record that with one bit per block of 1,024
-     * ports (see {@link #ranges}). In all other blocks, each port is restored separately.
+     * Rebuilds the listeners' port ranges after a restart. The BPF maps store flags per port, so adjacent ports with
+     * equal flags are merged into a range. Ports are merged only in the blocks that {@link #ranges} has marked.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

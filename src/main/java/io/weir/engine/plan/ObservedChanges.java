@@ -79,7 +79,6 @@ public record ObservedChanges(
         return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && !balancing && !sources;
     }
 
-    /** Returns a test for whether a proxy's listeners, routes or weights may be affected by these changes. */
     public Predicate<Proxy> touched() {
         if (isNone()) {
             return proxy -> false;
@@ -105,7 +104,7 @@ public record ObservedChanges(
                         || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
     }
 
-    /** Whether an interface change affects the proxy's listener. Only listeners without a fixed VIP are affected. */
+    /** The map keys of a listener with a VIP do not depend on interfaces. */
     private boolean concernsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()
@@ -118,12 +117,11 @@ public record ObservedChanges(
         return route.source() instanceof Source.Host host && hosts.contains(host.name()) || concerns(route.group());
     }
 
-    /** Whether the group's targets or weights may have changed. */
     boolean touches(String proxy, Group group) {
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
-    /** Whether the targets or weights of any of the routes may have changed. Ignores the routes' client prefixes. */
+    /** Ignores changes of the routes' client prefixes. */
     boolean touchesSourceRoutes(Proxy proxy) {
         if (isNone()) {
             return false;
@@ -136,7 +134,6 @@ public record ObservedChanges(
         return false;
     }
 
-    /** Whether the weight of a target in the group may have changed. Always true if the group uses host names. */
     private boolean mayHaveChanged(String proxy, Group group) {
         for (Target target : group.targets()) {
             if (!(target.destination() instanceof Destination.Fixed fixed)
@@ -155,7 +152,6 @@ public record ObservedChanges(
                 });
     }
 
-    /** Whether the endpoint is a link-local address on one of the changed interfaces. */
     boolean isScoped(Endpoint endpoint) {
         return endpoint.zone().filter(links::contains).isPresent();
     }

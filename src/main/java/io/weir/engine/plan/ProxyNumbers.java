@@ -19,8 +19,8 @@ import java.util.TreeSet;
 /**
  * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id as long as its listener is in the maps.
  *
- * <p>If the listener changes, the proxy gets a new id. The reason is that the old and the new listener briefly coexist.
- * Each needs its own routes, and routes are stored by proxy id.
+ * <p>If the listener changes, the proxy gets a new id. The old and the new listener briefly coexist and need separate
+ * routes, and routes are stored by proxy id.
  *
  * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */
@@ -28,7 +28,6 @@ final class ProxyNumbers {
 
     private ProxyNumbers() {}
 
-    /** Assigns an id to each proxy. The {@code unaffected} proxies have not changed, and keep their ids. */
     static Map<String, Integer> assign(
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         Map<String, Integer> numbers = new HashMap<>();
@@ -66,10 +65,6 @@ final class ProxyNumbers {
         return numbers;
     }
 
-    /**
-     * Returns the map keys of a proxy's listeners. Each VIP gets its own keys. If the proxy has no VIP, each of its
-     * interfaces that exists gets its own keys. A single port needs one key, and a port range needs several.
-     */
     static List<ServiceKey> serviceKeys(Proxy proxy, State state) {
         List<ServiceKey> keys = new ArrayList<>();
         Listen listen = proxy.listen();

@@ -14,7 +14,6 @@ import java.util.stream.Stream;
  * target groups and routes that have changed.
  *
  * @param listeners the map keys of the listeners; empty if the proxy's interface does not exist
- * @param defaultGroup the group for connections that match no route
  * @param routes the source routes, in configuration order
  * @param sniRoutes the SNI routes, in configuration order
  * @param hasHosts whether any route's source is a host name

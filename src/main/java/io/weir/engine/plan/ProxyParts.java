@@ -84,7 +84,6 @@ final class ProxyParts {
         removed.routes().add(route);
     }
 
-    /** Computes the map entries of a proxy that is new, or whose configuration, addresses or weights have changed. */
     ProxyPart plan(Proxy proxy, int number, @Nullable ProxyPart before) {
         if (before != null && before.proxy().listen().equals(proxy.listen())) {
             removed.proxies().add(before);
@@ -104,9 +103,8 @@ final class ProxyParts {
         private final int portBits;
         private final WeightInputs inputs;
 
-        /** Whether a setting that affects weights has changed, so that even unchanged groups must be recomputed. */
         private final boolean hasNewWeightInputs;
-        /** Caches the computed weights of each target group, because several routes may have the same targets. */
+        /** A cache, because several routes may have the same targets. */
         private final Map<Group, GroupPlan> plans = new HashMap<>();
 
         /** A separate cache for groups with session persistence, because their Maglev tables are different. */
@@ -153,7 +151,7 @@ final class ProxyParts {
             return other.proxy().sourceRoutes() == proxy.sourceRoutes();
         }
 
-        /** Returns the previous list itself if no route has changed, so that later comparisons can skip it. */
+        /** Returns the old list instance if no route has changed, so that later comparisons can skip it. */
         private List<RoutePart<RouteStatus>> sourceRoutes(boolean hasHosts) {
             boolean sameKeys = before != null
                     && !hasHosts
@@ -167,7 +165,6 @@ final class ProxyParts {
             return routes(Proxy::sourceRoutes, ProxyPart::routes, (route, last) -> sourceRoute(route, last, sameKeys));
         }
 
-        /** Computes each route from its previous result, if any, and records the added and removed routes. */
         private <R, S> List<RoutePart<S>> routes(
                 Function<Proxy, List<R>> configured,
                 Function<ProxyPart, List<RoutePart<S>>> computed,
@@ -231,11 +228,7 @@ final class ProxyParts {
             return List.copyOf(own);
         }
 
-        /**
-         * Computes the target indices and Maglev tables of a target group. Returns {@code last} if nothing has changed.
-         *
-         * @param route supplies the name of the group's route for error messages; empty for the default group
-         */
+        /** @param route supplies the name of the group's route for error messages; empty for the default group */
         private GroupPart group(
                 Group group, boolean isPersistent, boolean served, @Nullable GroupPart last, Supplier<String> route) {
             boolean persistent = inputs.isByClient(isPersistent);
@@ -262,10 +255,7 @@ final class ProxyParts {
             return tables.of(SteeredTables.applied(demand, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
-        /**
-         * Gives each of a group's targets an index, and returns their status. An unresolved target gets index 0, and so
-         * does a new link-local target whose interface does not exist.
-         */
+        /** An unresolved target gets index 0. So does a new link-local target whose interface does not exist. */
         private List<TargetStatus> claim(GroupPlan plan) {
             List<TargetStatus> status = new ArrayList<>(plan.targets().size());
             List<Integer> indices = new ArrayList<>(plan.targets().size());

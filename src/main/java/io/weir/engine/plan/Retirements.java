@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached if the flow
- * began before the interface lost its last listener, and its proxy once listened there or has been deleted.
+ * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached on two
+ * conditions. First, the flow began before the interface lost its last listener. Second, the flow's proxy once listened
+ * on the interface, or has been deleted.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -35,9 +36,8 @@ public record Retirements(
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * Restores the state from the BPF maps after a restart. The maps list the interfaces that stay attached only for
-     * their open connections. They do not say when an interface lost its last listener, so the current time is used.
-     * The interface may then stay attached longer than necessary, but is never detached too early.
+     * The BPF maps do not say when an interface lost its last listener, so {@code now} is assumed after a restart. The
+     * interface may then stay attached longer than necessary, but is never detached too early.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -107,7 +107,6 @@ public record Retirements(
         return listening;
     }
 
-    /** Returns the ids of the proxies that have a flow of at least this age. */
     private static Stream<Integer> withFlowsOlderThan(long ageMs, Map<Integer, Duration> oldest) {
         return oldest.entrySet().stream()
                 .filter(flow -> flow.getValue().toMillis() + MARGIN_MS >= ageMs)
@@ -115,11 +114,9 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of the interfaces that stay attached only for old connections, by interface name.
-     *
-     * <p>If the configured XDP mode changes, these interfaces normally keep their old mode. Their driver might refuse
-     * the new mode, and the new configuration would then fail because of an interface that it does not use. They do
-     * switch to {@code AUTO} or {@code TC}, because these modes work with every driver.
+     * An interface without listeners keeps its old XDP mode. Its driver might refuse a new mode, and a configuration
+     * must not fail because of an interface that it does not use. Only {@code AUTO} and {@code TC} are applied, because
+     * they work with every driver.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();
@@ -135,7 +132,6 @@ public record Retirements(
         return hooks;
     }
 
-    /** Returns the interfaces that stay attached only for old connections, with the proxies that listened on each. */
     public Map<Integer, Set<Integer>> retiring() {
         Map<Integer, Set<Integer>> retiring = new HashMap<>(listeners);
         retiring.keySet().retainAll(since.keySet());

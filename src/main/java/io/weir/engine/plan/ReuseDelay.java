@@ -19,8 +19,7 @@ public final class ReuseDelay {
     private ReuseDelay() {}
 
     /**
-     * Returns how long a freed target index must stay unused. The delay is at least twice the SYN timeout, so that
-     * half-open flows expire first. Such flows still use the index, but do not count as active.
+     * Waits at least twice the SYN timeout, because half-open flows use a target's index but do not count as active.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();
@@ -32,10 +31,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /**
-     * Releases the freed group ids or tables whose delay is over, and returns the others with the start of their delay.
-     * The delay does not start while the BPF maps still contain the id or table.
-     */
+    /** Returns the entries of {@code freed} that must still wait. The delay starts once a key has left the maps. */
     static <K> Map<K, Long> expire(Map<K, Long> freed, Set<K> inMaps, long now, Consumer<K> release) {
         Map<K, Long> waiting = new HashMap<>();
         freed.forEach((key, since) -> {
@@ -51,8 +47,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets whose reuse delay has passed. A target's delay starts when the target or one
-     * of its listeners is removed. After the delay, only the target's remaining flows can still hold up the reuse.
+     * Returns the indices of the targets whose flows must now be counted. Each is a removed target or the target of a
+     * removed listener, and its reuse delay is over.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

@@ -47,13 +47,11 @@ final class SliceSpace {
         return taken.get(slice.offset(), slice.offset() + slice.size()).cardinality();
     }
 
-    /** Whether a table of this size may be added. Part of the array is reserved for small tables. */
     boolean allows(int size) {
         int limit = size <= SMALL ? FOR_SMALL : FOR_ANY;
         return used + size <= (size <= SMALLEST ? CAPACITY : limit);
     }
 
-    /** Returns the lowest offset at which this many consecutive entries are free. */
     OptionalInt find(int size) {
         int offset = taken.nextClearBit(searched.getOrDefault(size, 0));
         int end = taken.nextSetBit(offset);

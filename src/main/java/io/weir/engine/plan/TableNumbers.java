@@ -59,7 +59,6 @@ final class TableNumbers {
         installed.forEach(search::take);
     }
 
-    /** Finds or builds the Maglev table for these targets. Returns {@link Slice#EMPTY} if all weights are zero. */
     Slice of(TableDemand demand) {
         if (demand.isEmpty()) {
             return Slice.EMPTY;
@@ -76,7 +75,6 @@ final class TableNumbers {
         return slice;
     }
 
-    /** Allocates a Maglev table, or reuses an identical table, which may date from before a restart. */
     private Slice findOrAllocate(TableDemand demand) {
         for (int size : demand.sizes()) {
             if (recoveredSizes.contains(size) && bySlots.get(filled(demand, size)) instanceof Slice recovered) {
@@ -132,7 +130,6 @@ final class TableNumbers {
         return Slots.of(replaced(positions, targets), staying);
     }
 
-    /** Replaces each position with the target index at that position. */
     private static int[] replaced(int[] positions, int[] targets) {
         for (int slot = 0; slot < positions.length; slot++) {
             positions[slot] = targets[positions[slot]];
@@ -140,7 +137,6 @@ final class TableNumbers {
         return positions;
     }
 
-    /** Adds {@code change} to the reference counts of a group's tables. */
     void use(GroupKind kind, int change) {
         for (Slice slice : List.of(kind.v4(), kind.v6())) {
             if (uses.get(slice) instanceof TableUse use) {

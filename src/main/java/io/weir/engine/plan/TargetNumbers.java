@@ -29,7 +29,6 @@ final class TargetNumbers {
     /** The indices that were allocated or freed in this update. */
     final Set<Integer> changed = new LinkedHashSet<>();
 
-    /** The ports for which this update has added or removed a target. */
     final BitSet changedPorts = new BitSet();
 
     /** @param inMaps the target indices that the BPF maps still use; none of them is given to a new target */
@@ -41,7 +40,6 @@ final class TargetNumbers {
         inMaps.forEach(this.inMaps::set);
     }
 
-    /** Increments the reference count of a target that serves these {@link PortBits}, and returns its index. */
     int claim(Endpoint endpoint, int portBits) {
         TargetId before = targets.get(endpoint);
         int index = before == null ? allocate(endpoint) : before.index();
@@ -54,7 +52,7 @@ final class TargetNumbers {
         return index;
     }
 
-    /** Decrements a target's reference count. Index 0 stands for a target without an index, and is ignored. */
+    /** Index 0 stands for a target without an index. */
     void release(int index) {
         if (index != 0 && pool.addUses(index, -1) == 0) {
             released.add(index);
@@ -62,10 +60,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives an index to the target of a replicated TCP connection, if the map has room.
-     *
-     * <p>The target may be missing from this node's configuration. Such a target is treated like a removed target,
-     * which keeps its index until its flows have ended. To get that effect, the index is claimed and released at once.
+     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. Releasing
+     * the index at once is safe, because a released index stays allocated until the target's flows have ended.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {
@@ -103,7 +99,6 @@ final class TargetNumbers {
         return Objects.requireNonNull(targets.get(endpoint), "a target has no index");
     }
 
-    /** Frees and returns the indices of removed targets, once their flows have ended and the reuse delay is over. */
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);

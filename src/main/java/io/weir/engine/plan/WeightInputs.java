@@ -32,9 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether only the client's address is hashed. That is so for a group with {@code :session-persistence}, and for a
-     * hashing algorithm with a persistence table. In the second case, a client's parallel connections reach the same
-     * target even before the table has an entry for the client.
+     * Whether only the client's address is hashed. With a persistence table, this sends a client's parallel connections
+     * to the same target even before the table has an entry for the client.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();
