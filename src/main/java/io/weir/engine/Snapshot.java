@@ -199,9 +199,9 @@ public record Snapshot(
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);
-        kept.entrySet()
-                .removeIf(target ->
-                        later.targets != targets && !target.getValue().equals(later.targets.get(target.getKey())));
+        if (later.targets != targets) {
+            kept.entrySet().removeIf(target -> !target.getValue().equals(later.targets.get(target.getKey())));
+        }
         return kept;
     }
 

@@ -51,9 +51,8 @@ final class TargetFold {
             if (breaker.enabled() || withCircuits.contains(proxy.name())) {
                 state.observed().targets(proxy).forEach(target -> {
                     var sample = new Circuit.Event.Counted(counted.samples().getOrDefault(target, Sample.NONE));
-                    next.put(
-                            target,
-                            state.circuit(target).on(sample, breaker, now).state());
+                    Transition<Circuit> to = state.circuit(target).on(sample, breaker, now);
+                    next.put(target, to.state());
                 });
             }
         }

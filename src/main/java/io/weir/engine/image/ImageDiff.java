@@ -54,15 +54,15 @@ public final class ImageDiff {
     private final Map<Image.ServiceKey, Image.Service> newServices;
     private final Map<Image.Match, Image.Route> newRoutes;
 
-    private final Set<Integer> groupsOfNewUsers = new HashSet<>();
+    private final Set<Integer> newlyReferencedGroups = new HashSet<>();
 
     private ImageDiff(Image installed, Image image) {
         this.installed = installed;
         this.image = image;
         this.newServices = changed(installed.services(), image.services());
         this.newRoutes = changed(installed.routes(), image.routes());
-        newServices.values().forEach(service -> groupsOfNewUsers.add(service.group()));
-        newRoutes.values().forEach(route -> groupsOfNewUsers.add(route.group()));
+        newServices.values().forEach(service -> newlyReferencedGroups.add(service.group()));
+        newRoutes.values().forEach(route -> newlyReferencedGroups.add(route.group()));
     }
 
     public static List<Write> diff(Image installed, Image image) {
@@ -81,7 +81,7 @@ public final class ImageDiff {
         puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
         // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
-        emptyGroups(key -> groupsOfNewUsers.contains(key.group()));
+        emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
@@ -108,7 +108,7 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        emptyGroups(key -> !groupsOfNewUsers.contains(key.group()));
+        emptyGroups(key -> !newlyReferencedGroups.contains(key.group()));
         new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
             if (!image.targets().containsKey(index)) {
                 writes.add(new Write.RemoveTarget(index, endpoint));

@@ -102,11 +102,8 @@ public record ServiceOptions(
         public static final ProxyOptions NONE = new ProxyOptions(0, 0, 0, 0, 0, 0, false);
 
         static ProxyOptions of(Proxy proxy) {
-            long established = proxy.option(ProxyOption.CONNECTION_TIMEOUT)
-                    .orElse(Duration.ZERO)
-                    .toSeconds();
-            long udp =
-                    proxy.option(ProxyOption.UDP_TIMEOUT).orElse(Duration.ZERO).toSeconds();
+            long established = seconds(proxy.option(ProxyOption.CONNECTION_TIMEOUT));
+            long udp = seconds(proxy.option(ProxyOption.UDP_TIMEOUT));
             boolean resetsIdle = proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET;
             return proxy.option(ProxyOption.STORED_PERSISTENCE)
                     .map(stored -> new ProxyOptions(
@@ -118,6 +115,10 @@ public record ServiceOptions(
                             stored.prefixV6(),
                             resetsIdle))
                     .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0, resetsIdle));
+        }
+
+        private static long seconds(Optional<Duration> timeout) {
+            return timeout.orElse(Duration.ZERO).toSeconds();
         }
     }
 

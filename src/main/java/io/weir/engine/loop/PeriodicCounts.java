@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 final class PeriodicCounts {
 
     /** Circuit breakers need a reading at least every second. */
-    private static final long CIRCUITS_EVERY_MS = 500;
+    private static final long CIRCUIT_INTERVAL_MS = 500;
 
     private final TargetCounters tallies;
     private final ActiveFlows activeFlows;
@@ -75,7 +75,7 @@ final class PeriodicCounts {
         if (!circuits && !drains) {
             return Optional.empty();
         }
-        circuitsAt = circuits ? now + CIRCUITS_EVERY_MS : circuitsAt;
+        circuitsAt = circuits ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
         drainsAt = drains ? now + drainInterval.toMillis() : drainsAt;
         Map<ProxyTarget, Long> remaining = drains ? remaining(state, plan.ids()) : Map.of();

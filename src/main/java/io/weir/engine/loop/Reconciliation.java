@@ -31,8 +31,7 @@ final class Reconciliation {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciliation.class);
 
-    /** The maximum number of commands that are applied together in one update of the maps. */
-    private static final int BATCH = 256;
+    private static final int MAX_COMMANDS_PER_BATCH = 256;
 
     private final Installer installer;
     private final ActiveFlows activeFlows;
@@ -85,7 +84,7 @@ final class Reconciliation {
         try {
             fold(facts, now);
             reportNetworkChange(now);
-            commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
+            commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
             if (!late.isEmpty()) { // apply newly queued events first, because a command may depend on them
                 sendToPeers();

@@ -66,7 +66,7 @@ final class RouteChanges {
                 if (old == null) {
                     changes.add(added);
                 } else if (old.sessionPersistence() != added.sessionPersistence()
-                        || !isLike(old.group(), added.group())) {
+                        || !equalsIgnoringOrder(old.group(), added.group())) {
                     changes.add(describe.apply(after.get(i), Action.REPLACED));
                 }
             }
@@ -74,7 +74,7 @@ final class RouteChanges {
         changes.addAll(removals.values());
     }
 
-    private static boolean isLike(Group one, Group other) {
+    private static boolean equalsIgnoringOrder(Group one, Group other) {
         return one.equals(other)
                 || one.options().equals(other.options())
                         && one.optional().equals(other.optional())

@@ -39,13 +39,13 @@ import java.util.stream.Stream;
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     /** The capacity of the route map (bpf/abi/config_maps.h). */
-    private static final int ROUTES = 262_144;
+    private static final int MAX_SOURCE_ROUTES = 262_144;
 
     /**
      * Configured source NAT addresses may fill half of their BPF map. The other half is for addresses that Weir chooses
      * itself, addresses of peers, and removed addresses that flows still use.
      */
-    private static final int SOURCES = 128;
+    private static final int MAX_SOURCE_ADDRESSES = 128;
 
     Map<Integer, Endpoint> endpoints(State state, Set<Integer> changed) {
         var edit = SharedMap.copyOf(base.targets()).edit();
@@ -96,7 +96,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
         if (parts.added.proxies().stream()
                 .anyMatch(part -> !part.proxy().sourceAddresses(settings).isEmpty())) {
             Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
-            requireRoom((int) sources.distinct().count(), SOURCES, "source addresses");
+            requireRoom((int) sources.distinct().count(), MAX_SOURCE_ADDRESSES, "source addresses");
         }
         return all;
     }
@@ -116,7 +116,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             served += proxy.listeners().isEmpty() ? 0 : proxy.sniRoutes().size();
         }
         requireRoom(configured, SniRoute.MAX_ROUTES, "SNI routes");
-        requireRoom(all.size() - served, ROUTES, "source routes");
+        requireRoom(all.size() - served, MAX_SOURCE_ROUTES, "source routes");
         return all;
     }
 

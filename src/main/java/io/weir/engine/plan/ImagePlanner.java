@@ -152,7 +152,7 @@ public final class ImagePlanner {
         Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed);
         if (previous.isRecovered() || !difference.links().isEmpty()) {
             ids.targets().endpoints().forEach((index, endpoint) -> {
-                if (previous.isRecovered() || difference.isScoped(endpoint)) {
+                if (previous.isRecovered() || difference.isOnChangedLink(endpoint)) {
                     changedTargets.add(index);
                 }
             });
@@ -184,6 +184,9 @@ public final class ImagePlanner {
         Settings settings = state.settings();
         Map<Integer, Integer> limits = new HashMap<>();
         parts.forEach(part -> part.limits().forEach((index, limit) -> limits.merge(index, limit, Math::min)));
+        boolean onlyDsr = !state.proxies().isEmpty()
+                && state.proxies().stream().allMatch(proxy -> proxy.option(ProxyOption.MODE) == Mode.DSR);
+        boolean protectsTargets = settings.guards().protectTargets();
         return new Parameters(
                 settings.timeouts(),
                 settings.keepsStatistics() || settings.control().cluster().sharesFlows(),
@@ -192,11 +195,8 @@ public final class ImagePlanner {
                 settings.control().rateLimits(),
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
-                !state.proxies().isEmpty()
-                        && state.proxies().stream().allMatch(proxy -> proxy.option(ProxyOption.MODE) == Mode.DSR),
-                settings.guards().protectTargets()
-                        ? Retirements.listening(state, Map.of()).keySet()
-                        : Set.of(),
+                onlyDsr,
+                protectsTargets ? Retirements.listening(state, Map.of()).keySet() : Set.of(),
                 limits,
                 retirements.retiring());
     }

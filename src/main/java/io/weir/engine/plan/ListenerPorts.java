@@ -21,7 +21,7 @@ import java.util.Set;
 final class ListenerPorts {
 
     private static final int PORTS = 65_536;
-    private static final int PORTS_IN_BIT = 1024;
+    private static final int PORTS_PER_BLOCK = 1024;
 
     private final SharedMap<PortRange, ListenerPort> before;
     private final SharedMap.Edit<PortRange, ListenerPort> ports;
@@ -124,7 +124,7 @@ final class ListenerPorts {
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, of) -> bits[port] = (of & PortBits.LISTENER) == 0 ? 0 : of);
         for (int first = 1; first < PORTS; first++) {
-            boolean ranged = (image.parameters().ranges() >>> first / PORTS_IN_BIT & 1) != 0;
+            boolean ranged = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
             while (ranged && bits[first] != 0 && bits[last + 1] == bits[first]) {
                 last++;
@@ -143,7 +143,7 @@ final class ListenerPorts {
         long[] ranges = {0};
         ports.forEach((range, listener) -> {
             if (!range.isOnePort() || (listener.bits() & PortBits.TARGET) != 0) {
-                for (int bit = range.first() / PORTS_IN_BIT; bit <= range.last() / PORTS_IN_BIT; bit++) {
+                for (int bit = range.first() / PORTS_PER_BLOCK; bit <= range.last() / PORTS_PER_BLOCK; bit++) {
                     ranges[0] |= 1L << bit;
                 }
             }

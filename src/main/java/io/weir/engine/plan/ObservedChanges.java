@@ -147,12 +147,12 @@ public record ObservedChanges(
     private boolean concerns(Group group) {
         return hasLinksOrHosts()
                 && group.targets().stream().anyMatch(target -> switch (target.destination()) {
-                    case Destination.Fixed fixed -> isScoped(fixed.endpoint());
+                    case Destination.Fixed fixed -> isOnChangedLink(fixed.endpoint());
                     case Destination.Named named -> hosts.contains(named.host());
                 });
     }
 
-    boolean isScoped(Endpoint endpoint) {
+    boolean isOnChangedLink(Endpoint endpoint) {
         return endpoint.zone().filter(links::contains).isPresent();
     }
 }

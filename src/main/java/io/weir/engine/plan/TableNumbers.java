@@ -127,10 +127,10 @@ final class TableNumbers {
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
-        return Slots.of(replaced(positions, targets), staying);
+        return Slots.of(toTargetIndices(positions, targets), staying);
     }
 
-    private static int[] replaced(int[] positions, int[] targets) {
+    private static int[] toTargetIndices(int[] positions, int[] targets) {
         for (int slot = 0; slot < positions.length; slot++) {
             positions[slot] = targets[positions[slot]];
         }

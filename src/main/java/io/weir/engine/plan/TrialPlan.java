@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class TrialPlan {
 
     /** Host names get placeholder addresses, counting up from 240.0.0.0 (a reserved IPv4 range). */
-    private static final int STAND_INS = 0xf000_0000;
+    private static final int FIRST_PLACEHOLDER = 0xf000_0000;
 
     private TrialPlan() {}
 
@@ -39,13 +39,14 @@ public final class TrialPlan {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()
                 .flatMap(Proxy::hosts)
-                .forEach(host -> names.putIfAbsent(host, List.of(standIn(names.size()))));
+                .forEach(host -> names.putIfAbsent(host, List.of(placeholder(names.size()))));
         return names.isEmpty() ? Optional.empty() : shortage(desired, names);
     }
 
-    private static IpAddress standIn(int number) {
-        return IpAddress.ofBytes(
-                ByteBuffer.allocate(Integer.BYTES).putInt(STAND_INS + number).array());
+    private static IpAddress placeholder(int number) {
+        return IpAddress.ofBytes(ByteBuffer.allocate(Integer.BYTES)
+                .putInt(FIRST_PLACEHOLDER + number)
+                .array());
     }
 
     private static Optional<String> shortage(Desired desired, Map<String, List<IpAddress>> names) {
@@ -62,7 +63,7 @@ public final class TrialPlan {
     }
 
     private static Map<String, Event.Link> links(Desired desired) {
-        Map<String, Event.Link> links = new HashMap<>(Map.of("*", new Event.Link(1, Set.of(Cidr.of(standIn(0))))));
+        Map<String, Event.Link> links = new HashMap<>(Map.of("*", new Event.Link(1, Set.of(Cidr.of(placeholder(0))))));
         for (Proxy proxy : desired.proxies()) {
             Stream<String> zones = Observed.NOTHING.endpoints(proxy).flatMap(target -> target.zone().stream());
             Stream.concat(proxy.withLoopback(proxy.listen().interfaces()).stream(), zones)
