@@ -14,6 +14,7 @@ import java.util.function.Function;
  */
 public record HealthStatus(HealthTrack.Status status, String error, long since, Optional<NodeId> seenBy) {
 
+    /** Creates a result that comes from this node's own health checks. */
     public HealthStatus(HealthTrack.Status status, String error, long since) {
         this(status, error, since, Optional.empty());
     }

@@ -5,6 +5,9 @@ package io.weir.engine;
  *
  * @param active open connections
  * @param syns TCP connections sent to the target
+ * @param handshakes completed handshakes
+ * @param handshakeResets handshakes answered with an RST
+ * @param handshakeTimeouts handshakes that timed out
  * @param earlyResets connections that the target reset within a second of the handshake
  */
 public record Tally(

@@ -48,6 +48,7 @@ public record Candidate(
                 weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
     }
 
+    /** Returns a copy whose weight is split evenly among the given number of addresses of one host name. */
     public Candidate sharedAmong(int addresses) {
         return addresses == among
                 ? this
@@ -82,6 +83,7 @@ public record Candidate(
                 : new Candidate(weight, among, exclusions, halfOpenShare, recoveryPercent, factor);
     }
 
+    /** The main reason why the target does not have its configured weight. */
     Optional<Cause> cause() {
         if (!exclusions.isEmpty()) {
             return Optional.of(exclusions.getFirst().cause());
@@ -101,7 +103,7 @@ public record Candidate(
         return !exclusions.isEmpty() && exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** A spare target has no traffic to redistribute. */
+    /** Whether the target is an unused backup or has weight 0. Such a target has no traffic to redistribute. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

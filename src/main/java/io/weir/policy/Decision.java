@@ -8,8 +8,10 @@ public sealed interface Decision {
 
     ProxyTarget target();
 
+    /** This node's health checks of the target have produced a new result. */
     record Checked(ProxyTarget target, boolean healthy, String error) implements Decision {}
 
+    /** This node no longer runs health checks on the target. */
     record Unchecked(ProxyTarget target) implements Decision {}
 
     /** The target's circuit breaker has opened, from the closed or the half-open state. */

@@ -22,6 +22,7 @@ public sealed interface SharedFact {
 
     Kind kind();
 
+    /** The time at which this state last changed. */
     HybridTime at();
 
     /** The node that made the latest change. */
@@ -49,6 +50,7 @@ public sealed interface SharedFact {
             this(healthy, error, true, at);
         }
 
+        /** Creates a result that comes from a health check rather than from an operator. */
         public Health(boolean healthy, String error, boolean upheld, HybridTime at) {
             this(healthy, error, upheld, false, at);
         }
@@ -129,7 +131,7 @@ public sealed interface SharedFact {
         }
     }
 
-    /** An operator's health override. An empty {@code healthy} removes it. In a merge, the later fact wins. */
+    /** An operator's health override; {@code healthy} is empty once it is released. In a merge, the later one wins. */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
         private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)

@@ -19,7 +19,7 @@ public final class ReuseDelay {
     private ReuseDelay() {}
 
     /**
-     * Waits at least twice the SYN timeout, because half-open flows use a target's index but do not count as active.
+     * Waits at least twice the SYN timeout, so that a target's half-open flows expire before its index is reused.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();
