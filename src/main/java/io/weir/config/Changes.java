@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Changes {
 
-    /** Maps the path of each setting to whether changing it needs a restart. */
     private static final Map<String, Restart> RESTARTS = restarts("settings", SettingsKeys.STRUCTURE);
 
     private final boolean hasAdmin;
@@ -112,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Report each SNI route separately, because the whole list would be too long to print. An added or removed
-            // :source-routes is a single change, because API clients expect that.
+            // Report each SNI route separately, because the whole list would be too long to print.
+            // :source-routes is not split like this, because API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart = RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
@@ -129,7 +128,6 @@ public final class Changes {
         }
     }
 
-    /** Returns the keys of {@code first}, followed by the keys that only {@code second} has. */
     static Set<String> allKeys(Map<?, ?> first, Map<?, ?> second) {
         Set<String> keys = new LinkedHashSet<>();
         for (Map<?, ?> map : List.of(first, second)) {
@@ -140,7 +138,7 @@ public final class Changes {
         return keys;
     }
 
-    /** Whether a list contains maps (routes or targets). Lists are never mixed, so the first item decides. */
+    /** All items of a list have the same type, so the first item decides. */
     private static boolean areMaps(List<?> list) {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }

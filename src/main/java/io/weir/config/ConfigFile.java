@@ -69,8 +69,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Like {@link #load}, for the copy that a running node has saved. The copy includes all default values, so it may
-     * exceed the usual size limits. :allow and :deny files are not read; only their checksums are kept.
+     * Like {@link #load}, for the configuration that a running node has saved. That file includes all default values,
+     * so it may exceed the usual size limits. The :allow and :deny files that it names are not read.
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
@@ -232,7 +232,6 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Selects the files of targets from the result of {@link #hosts}. */
     static Map<String, String> targetFiles(Map<String, String> hosts) {
         Map<String, String> files = new TreeMap<>();
         hosts.forEach((key, host) -> TargetSource.parse(host)

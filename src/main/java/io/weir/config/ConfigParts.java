@@ -39,22 +39,18 @@ public final class ConfigParts {
         return ConfigFile.read(edn(tree), "");
     }
 
-    /** Parses one item of {@code :proxies}, taking default values from {@code settings}. */
     public static Proxy proxy(Object tree, Settings settings) {
         return read(tree, ProxyKeys.under(settings));
     }
 
-    /** Parses one item of {@code :source-routes}, taking default values from {@code settings} and {@code proxy}. */
     public static SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofSources(group(settings, proxy)));
     }
 
-    /** Parses one item of {@code :sni-routes}, taking default values from {@code settings} and {@code proxy}. */
     public static SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
         return read(tree, RouteKeys.ofNames(group(settings, proxy)));
     }
 
-    /** Parses one target or a list of targets, taking default values from {@code settings} and {@code proxy}. */
     public static Group group(Object tree, Settings settings, Proxy proxy) {
         return read(tree, group(settings, proxy));
     }
@@ -63,12 +59,10 @@ public final class ConfigParts {
         return new GroupKind(proxy.healthDefaults(settings), Optional.of(proxy.listen()));
     }
 
-    /** Reads a {@code :health-check}. Missing keys are taken from {@code base}. */
     public static HealthCheck healthCheck(Object tree, HealthCheck base) {
         return read(tree, HealthCheckKeys.STRUCTURE.over(base));
     }
 
-    /** Parses the source of a route: a prefix, an address or a host name. */
     public static SourceRoute.Source source(String text) {
         return read(text, RouteKeys.SOURCE);
     }
@@ -84,7 +78,6 @@ public final class ConfigParts {
         return read.orElseThrow();
     }
 
-    /** Converts trees of maps, lists and plain values to EDN without line numbers. */
     static Edn edn(@Nullable Object tree) {
         return switch (tree) {
             case null -> new Edn.Nil(Edn.NO_LINE);

@@ -53,7 +53,7 @@ public final class ConfigText {
         }
     }
 
-    /** Prints a value on one line. Stops once the output is longer than {@code end}, as the value then cannot fit. */
+    /** Prints a value on one line. Stops early once {@link #text} is longer than {@code end}. */
     private void flat(Object value, int end) {
         switch (value) {
             case String string -> quote(string);

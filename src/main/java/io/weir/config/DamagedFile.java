@@ -26,7 +26,6 @@ public final class DamagedFile {
 
     private DamagedFile() {}
 
-    /** Salvages {@code :pin-path} and {@code :admin-api} from an invalid file; empty if the file is unreadable. */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
             return Optional.empty(); // it may be a pipe, which cannot be read a second time
@@ -82,7 +81,6 @@ public final class DamagedFile {
         return kept;
     }
 
-    /** Returns the text of a map entry (key and value), or an empty string if the map does not have the key. */
     private static String entry(List<String> map, String key) {
         for (int at = 1; at < map.size(); at = end(map, at)) {
             if (map.get(at).equals(key)) {
@@ -92,7 +90,6 @@ public final class DamagedFile {
         return "";
     }
 
-    /** Returns the tokens of the value after the key at index {@code key}; none if the index is negative. */
     private static List<String> valueAfter(List<String> tokens, int key) {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }

@@ -38,7 +38,8 @@ public final class FilePaths {
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
-        // The hook only selects a program of :commands, but that program may not expect the arguments of a hook.
+        // The address hook can only name an entry of :commands. Protect the hook anyway, because that entry's program
+        // may not expect a hook's arguments.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));
@@ -64,7 +65,7 @@ public final class FilePaths {
                         "only the configuration file may name the file " + file + advice + ", or send the targets");
     }
 
-    /** Returns the value of every setting of type {@link Path}, by name. New settings are found automatically. */
+    /** Collects every setting of type {@link Path}, so that a future setting is protected automatically. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect("settings", SettingsKeys.STRUCTURE, settings, found);

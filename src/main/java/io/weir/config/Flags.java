@@ -22,7 +22,6 @@ public final class Flags {
 
     private Flags() {}
 
-    /** Builds the configuration. Throws a {@link ConfigException} that names each invalid option. */
     public static Desired desired(List<String> interfaces, int port, String target) {
         ConfigFindings findings = new ConfigFindings(Lines.NONE);
         if (interfaces.isEmpty()) {

@@ -13,7 +13,6 @@ public final class RunConditions {
 
     private RunConditions() {}
 
-    /** Checks a configuration that was not read from a file. Returns it, or throws {@link ConfigException}. */
     public static Desired require(Desired desired) {
         ConfigException.throwIfAny("", violated(desired, Lines.NONE));
         return desired;
@@ -26,7 +25,6 @@ public final class RunConditions {
         return findings.errors();
     }
 
-    /** Reports the first SNI route that exceeds the limit. */
     private static void roomForSniRoutes(Desired desired, ConfigFindings findings) {
         int room = SniRoute.MAX_ROUTES;
         for (int i = 0; i < desired.proxies().size() && room >= 0; i++) {

@@ -61,12 +61,10 @@ public final class SharedText {
         return COMMON.contains(key);
     }
 
-    /** Removes the node-local settings from the text of a valid configuration file. */
     public static String of(String file) {
         return without(file, false, key -> !isCommon(key));
     }
 
-    /** Formats the proxies and the cluster-wide settings of a configuration as EDN. */
     public static String of(Desired desired) {
         return TextPatch.rewrite("", tree(desired));
     }
@@ -124,10 +122,7 @@ public final class SharedText {
         return file;
     }
 
-    /**
-     * Returns an error for each {@code :file} target whose file is outside the directory {@code lists}. A shared
-     * configuration must not make a node read files from elsewhere on its disk.
-     */
+    /** A shared configuration must not make a node read files outside the directory {@code lists}. */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();
         Stream<Target> targets = file.desired().proxies().stream().flatMap(Proxy::targets);
@@ -166,7 +161,6 @@ public final class SharedText {
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();
     }
 
-    /** Returns an error for each node-local setting that differs between {@code own} and {@code wanted}. */
     public static Map<String, String> ownChanges(Settings own, Settings wanted) {
         Map<String, String> errors = new LinkedHashMap<>();
         for (Change change : Changes.between(own, wanted)) {
@@ -194,7 +188,6 @@ public final class SharedText {
         return new Edn.Table(entries, document.line());
     }
 
-    /** Whether two configurations have the same proxies and cluster-wide settings. */
     public static boolean isSame(Desired one, Desired other) {
         return TextPatch.written(tree(one)).equals(TextPatch.written(tree(other)));
     }

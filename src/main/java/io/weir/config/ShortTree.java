@@ -69,7 +69,6 @@ final class ShortTree {
                 && (value instanceof Number ? value.toString().equals(other.toString()) : value.equals(other));
     }
 
-    /** Casts a value to a map. Returns an empty map if the value is not a map. */
     @SuppressWarnings("unchecked") // configuration trees have only string keys
     static Map<String, Object> map(@Nullable Object value) {
         return value instanceof Map<?, ?> ? (Map<String, Object>) value : Map.of();

@@ -130,8 +130,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         if (!line.startsWith(START) || words.length < 4) {
             throw new IllegalArgumentException("unknown format");
         }
-        // Normalize the path, as the configuration parser does. Otherwise this copy could be stored as "/etc/./x" while
-        // the parser asks for "/etc/x". The parser would miss the copy and read the file from the disk.
+        // The configuration parser looks up embedded lists by normalized path, so normalize this path too.
         return new StoredList(
                 Path.of(URLDecoder.decode(words[0], StandardCharsets.UTF_8)).normalize(),
                 URLDecoder.decode(words[1], StandardCharsets.UTF_8),
@@ -144,7 +143,6 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return LINE.matcher(text).replaceAll("");
     }
 
-    /** Removes the embedded prefix lists from a configuration text, and appends {@code lists} instead. */
     public static String attach(String text, Collection<StoredList> lists) {
         String plain = strip(text);
         boolean needsNewline = !lists.isEmpty() && !plain.isEmpty() && !plain.endsWith("\n");
@@ -159,7 +157,6 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return START + String.join(" ", path, reader, String.valueOf(readAt), digits, data) + "\n";
     }
 
-    /** Returns the :allow and :deny lists that were loaded from files, keyed by file name. */
     public static Map<Path, Prefixes> usedBy(Desired desired) {
         Map<Path, Prefixes> lists = new TreeMap<>();
         desired.proxies().stream()

@@ -52,7 +52,6 @@ public final class TargetFile {
         this.file = file;
     }
 
-    /** Thrown if the file is unusable. The message gives the path, the line, the reason and advice. */
     public static final class InvalidFileException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -90,7 +90,7 @@ final class TextPatch {
 
     private void changeList(Span span, List<?> before, List<?> after) {
         List<Span> items = span.isVector() ? span.items() : List.of(span);
-        // If the existing targets have explicit weights, new targets need them too: a group cannot mix both forms.
+        // Either all targets of a group have a :weight, or none has. New targets must follow the existing ones.
         boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
         Map<String, Object> wanted = new LinkedHashMap<>();
         after.forEach(item -> wanted.put(name(item), hasWeights ? weighted(item) : item));

@@ -13,7 +13,6 @@ public record ConfigFinding(String path, int line, String message, Type type) {
         this(path, line, message, Type.OTHER);
     }
 
-    /** Formats the finding like a compiler message: {@code config.edn:12: path: message}. */
     public String render(String fileName) {
         StringBuilder text = new StringBuilder(fileName);
         if (line > 0) {

@@ -19,7 +19,6 @@ public final class ConfigFindings {
         this.lines = lines;
     }
 
-    /** Adds an error at the line of the value that has this path. */
     public void add(String path, String message) {
         add(path, lines.of(path), message);
     }

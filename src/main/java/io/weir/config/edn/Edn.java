@@ -12,7 +12,6 @@ public sealed interface Edn {
 
     int line();
 
-    /** Describes this value for an error message: its type, and the value itself if it is short. */
     default String description() {
         return switch (this) {
             case Text text -> "the string \"" + Excerpt.of(text.value()) + "\"";
@@ -27,7 +26,6 @@ public sealed interface Edn {
         };
     }
 
-    /** Visits this value if it is a map, and all maps that are nested in it as items or values. */
     default void forEachTable(Consumer<Table> visitor) {
         if (this instanceof Vector vector) {
             vector.items().forEach(item -> item.forEachTable(visitor));
@@ -61,7 +59,6 @@ public sealed interface Edn {
             entries = List.copyOf(entries);
         }
 
-        /** Returns the value for a keyword key. If the key occurs more than once, returns its first value. */
         public Optional<Edn> find(String key) {
             for (Entry entry : entries) {
                 if (entry.key() instanceof Word word && word.name().equals(key)) {

@@ -32,12 +32,12 @@ public final class EdnReader {
     private int openString;
 
     /**
-     * The name of the previous token if it is a keyword, otherwise empty. Syntax errors are logged, so an error in the
-     * value of a secret setting mentions only this name and never quotes the value.
+     * The name of the last token if it was a keyword, otherwise empty. It shows whether the next value is a secret,
+     * which a syntax error must not quote.
      */
     private String lastKey = "";
 
-    /** The closing bracket, or the end of the text, for which {@link #next} last returned null. */
+    /** The token that last made {@link #next} return null: a closing bracket, or the end of the text. */
     private Token end = Token.END_OF_INPUT;
 
     private final Scanner scanner = Scanners.newScanner();
@@ -47,7 +47,6 @@ public final class EdnReader {
         this.text = new EdnText(text);
     }
 
-    /** Parses a document that consists of one value. Throws {@link SyntaxException} at the first syntax error. */
     public static Edn read(String text, int maxValues) {
         EdnReader reader = new EdnReader(text, maxValues);
         try {
@@ -167,7 +166,7 @@ public final class EdnReader {
         };
     }
 
-    /** Validates and returns a keyword's name. The scanner accepts invalid keywords, such as ":[". */
+    /** Validates the name, because the scanner accepts invalid keywords such as ":[". */
     private static String nameOf(Keyword keyword, int line) {
         String name = keyword.toString().substring(1);
         if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {

@@ -26,7 +26,7 @@ final class EdnText implements Parseable {
     /** Any integer with this many digits fits into a long. */
     private static final int MAX_PLAIN_DIGITS = 18;
 
-    /** The keywords' names. They are interned, so that comparing them with the names of keys is fast. */
+    /** Caches the interned name of each keyword. Interned strings are faster to compare with constants. */
     private final Map<String, String> names = new HashMap<>();
 
     private final String text;
@@ -126,7 +126,6 @@ final class EdnText implements Parseable {
         return next == ' ' || next == '}' || next == ']' || isLineEnd(next);
     }
 
-    /** Returns the character at an index, or 0 after the end of the text. */
     private char charAt(int index) {
         return index < text.length() ? text.charAt(index) : 0;
     }
@@ -135,7 +134,6 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, Math.min(position, text.length()));
     }
 
-    /** The text from the start of the current token to the next ASCII blank, comma or bracket. */
     String word() {
         int end = tokenStart;
         while (end < text.length()
@@ -160,7 +158,6 @@ final class EdnText implements Parseable {
         return before < 0 || isLineEnd(text.charAt(before));
     }
 
-    /** If the current token is part of a number with thousands separators, such as 1,000, returns that number. */
     Optional<String> numberWithCommas() {
         int start = tokenStart;
         while (start > 0 && tokenStart - start < MAX_WORD && isNumberCharacter(text.charAt(start - 1))) {
@@ -212,7 +209,7 @@ final class EdnText implements Parseable {
         return character == '\n' || character == '\r';
     }
 
-    /** Whether the character at this index ends a line. In a CR LF pair, only the LF counts. */
+    /** In a CR LF pair, only the LF ends the line. */
     private boolean endsLine(int at) {
         char character = text.charAt(at);
         return character == '\n' || (character == '\r' && !text.startsWith("\n", at + 1));

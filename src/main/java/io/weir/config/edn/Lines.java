@@ -12,10 +12,8 @@ import java.util.stream.Stream;
 /** Maps the path of a configuration value, such as {@code proxies[0].name}, to its line number in the file. */
 public record Lines(Edn document) {
 
-    /** The instance for a configuration that was not read from a file, and so has no line numbers. */
     public static final Lines NONE = new Lines(new Edn.Table(List.of(), 0));
 
-    /** One step of a path: a key, or an index in brackets. */
     private static final Pattern STEP = Pattern.compile("\\.?([^.\\[\\]]+)|\\[([0-9]+)]");
 
     /** The line of the value at a path or, if it is missing, of the nearest enclosing value; 0 without a file. */
@@ -23,17 +21,14 @@ public record Lines(Edn document) {
         return find(path, true).line();
     }
 
-    /** Returns the value at a path, or nil if the file does not contain it. */
     public Edn at(String path) {
         return find(path, false);
     }
 
-    /** Whether the file has a value other than nil at a path. */
     public boolean has(String path) {
         return !(at(path) instanceof Edn.Nil);
     }
 
-    /** Visits each target group of the proxy at {@code path}, with the group's own path. */
     public void forEachGroup(String path, Proxy proxy, BiConsumer<String, Group> visitor) {
         visitor.accept(path + ".default-target", proxy.defaultGroup());
         for (int i = 0; i < proxy.sourceRoutes().size(); i++) {
@@ -46,7 +41,6 @@ public record Lines(Edn document) {
         }
     }
 
-    /** Returns the path of a route's targets. The key is {@code target} or {@code targets}, whichever the file uses. */
     private String groupOf(String route) {
         return route + (has(route + ".target") ? ".target" : ".targets");
     }
@@ -75,7 +69,6 @@ public record Lines(Edn document) {
                 : Optional.empty();
     }
 
-    /** Returns the line number of the first string that spans several lines. */
     public static Optional<Integer> openString(Edn document) {
         return switch (document) {
             case Edn.Foreign foreign when foreign.isMultiLineString() -> Optional.of(foreign.line());

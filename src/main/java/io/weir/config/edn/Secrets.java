@@ -22,13 +22,11 @@ public final class Secrets {
         return PATHS.stream().anyMatch(path -> name.equals(path.substring(path.lastIndexOf('.') + 1)));
     }
 
-    /** Returns a command line with its arguments replaced by a single "***". */
     public static List<String> withoutArguments(List<?> words) {
         String program = String.valueOf(words.getFirst());
         return words.size() == 1 ? List.of(program) : List.of(program, "***");
     }
 
-    /** Hides the arguments of each program in a map of {@code :commands}. */
     public static Map<String, List<String>> withoutArguments(Map<?, ?> commands) {
         Map<String, List<String>> hidden = new LinkedHashMap<>();
         commands.forEach((name, words) -> hidden.put(String.valueOf(name), withoutArguments((List<?>) words)));

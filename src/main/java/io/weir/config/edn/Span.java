@@ -38,7 +38,6 @@ public record Span(String document, int start, int end, List<Span> items) {
         return new Span(document, start, at + 1, items);
     }
 
-    /** Skips blanks, comments, and values that are commented out with "#_". */
     private static int skip(String document, int from) {
         int at = endOfMatch(BLANKS, document, from);
         return document.startsWith("#_", at) ? skip(document, read(document, skip(document, at + 2)).end) : at;

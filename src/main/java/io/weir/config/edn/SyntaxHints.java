@@ -35,7 +35,6 @@ public final class SyntaxHints {
     private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
     private static final Pattern LEADING_ZERO = Pattern.compile("([+-]?)0+([0-9]+)");
 
-    /** Matches the start of a JSON object: an opening brace, a quoted key and a colon. */
     private static final Pattern JSON = Pattern.compile("[\\s\\[]*+\\{\\s*+(\"[^\"\\n]*+\"\\s*+:)");
 
     /** Matches a typical first line of YAML: a key followed by a colon, or the document marker "---". */
@@ -45,7 +44,6 @@ public final class SyntaxHints {
 
     private SyntaxHints() {}
 
-    /** Returns advice if an invalid token is a known mistake. A token is the text between spaces or brackets. */
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
@@ -110,7 +108,6 @@ public final class SyntaxHints {
                 : Optional.empty();
     }
 
-    /** Returns an error if an invalid text looks like JSON, YAML or colored terminal output instead of EDN. */
     public static Optional<ConfigFinding> otherFormat(String text) {
         Matcher color = COLOR_CODE.matcher(text);
         if (color.find()) {

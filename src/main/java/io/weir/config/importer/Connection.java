@@ -18,7 +18,6 @@ record Connection(ImportedListener listener, Cidr clients, String name) {
     static final String NO_HELLO = "";
     static final String OTHER_NAME = "?";
 
-    /** Returns the longest prefix in {@code prefixes} that contains this connection's client addresses. */
     Optional<Cidr> within(Set<Cidr> prefixes) {
         return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
     }

@@ -26,7 +26,6 @@ public enum Dialect {
         return Keyword.nameOf(this);
     }
 
-    /** Detects which program a file is for, by counting the lines that are typical of each program. */
     static Optional<Dialect> of(List<String> text) {
         List<String> lines = text.stream()
                 .map(line -> line.substring(0, Math.min(MAX_LINE, (line + "#").indexOf('#')))

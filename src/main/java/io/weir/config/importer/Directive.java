@@ -35,12 +35,11 @@ public final class Directive {
         return words.getFirst();
     }
 
-    /** Whether the keyword matches a constant regular expression. */
+    /** The regular expression {@code keywords} must be a constant, see {@link Patterns#matches}. */
     boolean is(String keywords) {
         return Patterns.matches(keyword(), keywords);
     }
 
-    /** Returns the word at this index. The keyword has index 0. */
     String word(int index) {
         if (index >= words.size()) {
             throw refusal("a value is missing after '" + words.getLast() + "'");
@@ -52,7 +51,6 @@ public final class Directive {
         return index < words.size() ? words.get(index) : absent;
     }
 
-    /** Returns the word after the first occurrence of an option; empty if the directive lacks the option. */
     Optional<String> valueOf(String option) {
         int index = words.indexOf(option);
         return index > 0 ? Optional.of(word(index + 1)) : Optional.empty();
@@ -104,7 +102,6 @@ public final class Directive {
         return block.stream().filter(inner -> inner.keyword().equals(keyword));
     }
 
-    /** Returns the last directive in the block whose keyword matches a constant regular expression. */
     Optional<Directive> last(String keywords) {
         return block.reversed().stream().filter(inner -> inner.is(keywords)).findFirst();
     }
@@ -113,7 +110,6 @@ public final class Directive {
         return all(keyword).findAny().isPresent();
     }
 
-    /** Returns the directives whose keywords match a constant regular expression. */
     static List<Directive> select(List<Directive> directives, String keywords) {
         return directives.stream().filter(directive -> directive.is(keywords)).toList();
     }

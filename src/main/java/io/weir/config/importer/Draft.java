@@ -79,8 +79,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) on which a wildcard listener's ports are served. Listeners
-     * can share a proxy only if these are equal, because a proxy serves the same address families on all its ports.
+     * A proxy serves the same address families on all its ports. So two ports can share a proxy only if they are bound
+     * to the same wildcard addresses: 0.0.0.0, :: or both.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -142,7 +142,7 @@ final class Draft {
                 some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
     }
 
-    /** Returns the first listener's address. Both wildcard addresses count as the same. */
+    /** Maps :: to 0.0.0.0, so that the wildcard listeners of both families are grouped together. */
     private static IpAddress address(List<ImportedListener> listeners) {
         ImportedListener first = listeners.getFirst();
         return first.isWildcard() ? ImportedListener.ANY_V4 : first.address();
@@ -167,7 +167,6 @@ final class Draft {
         return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
     }
 
-    /** The interval, timeout and thresholds of a health check, clamped to Weir's limits. */
     Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
         long interval = Math.clamp(intervalMs, HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
         long timeout = Math.clamp(timeoutMs, HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
@@ -189,7 +188,7 @@ final class Draft {
         return timing;
     }
 
-    /** Converts a slow-start time to Weir's step length. Weir's slow start consists of three equal steps. */
+    /** Weir's slow start consists of three equal steps, so each step gets a third of the time. */
     void slowStart(Directive origin, long millis) {
         long stepSeconds = Math.min(millis / 3000, SettingLimits.MAX_RECOVERY_STEP_SECONDS);
         settings.put("recovery-step-sec", String.valueOf(stepSeconds));
@@ -197,8 +196,8 @@ final class Draft {
     }
 
     /**
-     * Returns the keys for a TCP idle timeout. A timeout above Weir's maximum is lowered to the maximum, and then gets
-     * no {@code :on-idle :reset}, because connections would be reset too early.
+     * A timeout above Weir's maximum is lowered to that maximum. {@code :on-idle :reset} is then omitted, because Weir
+     * would reset connections earlier than the imported program did.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -52,7 +52,6 @@ final class Forms {
         return values.stream().map(value -> string(value.toString())).collect(Collectors.joining(" ", "[", "]"));
     }
 
-    /** Formats a port or HTTP status as an EDN number, and a range such as 200-299 as an EDN string. */
     static String range(String text) {
         return Patterns.matches(text, "[0-9]{1,5}") ? String.valueOf(Integer.parseInt(text)) : string(text);
     }
@@ -72,7 +71,6 @@ final class Forms {
         return text.toString();
     }
 
-    /** Formats an EDN vector. If it is too long or contains maps, each item gets its own line. */
     static String vector(List<String> items, String lineBreak) {
         int length = items.stream().mapToInt(item -> item.length() + 1).sum();
         boolean fits = lineBreak.length() + length < WIDTH && items.stream().noneMatch(item -> item.startsWith("{"));

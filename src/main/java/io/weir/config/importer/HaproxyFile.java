@@ -105,7 +105,10 @@ final class HaproxyFile {
         effective.put(section, all);
     }
 
-    /** Reports a section with only built-in pages. A health page gets a warning, as upstream devices may poll it. */
+    /**
+     * Reports a section that serves only HAProxy's built-in pages. A health page causes a warning, because an external
+     * monitor may depend on that page.
+     */
     private void ownPage(Directive section) {
         if (!section.is("backend")) {
             section.affects(Effect.OWN_PAGE);
@@ -157,7 +160,7 @@ final class HaproxyFile {
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
-    /** Caches a section before converting it, or a "listen" that names itself as its backend would recurse forever. */
+    /** A "listen" section may name itself as its backend. Caching it before reading it prevents endless recursion. */
     HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {

@@ -289,7 +289,6 @@ final class HaproxyPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Returns a pool with only the server that a use-server rule names. Without such a server, the whole pool. */
     Pool select(Optional<String> serverName) {
         Server server = serverName.map(byName::get).orElse(null);
         return server == null ? pool : singleServerPools.computeIfAbsent(server, pool::withOnly);

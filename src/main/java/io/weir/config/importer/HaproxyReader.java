@@ -190,7 +190,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** Whether the next word is an address. HAProxy expands environment variables in addresses even if unquoted. */
+    /** HAProxy expands environment variables in an address even if the address is not quoted. */
     private static boolean isAddress(List<String> before) {
         return !before.isEmpty() && before.size() == ADDRESS_INDEX.getOrDefault(before.getFirst(), 0);
     }
@@ -233,7 +233,7 @@ final class HaproxyReader {
         return variable.end();
     }
 
-    /** Parses a time to milliseconds. A number without a unit is in milliseconds. */
+    /** In HAProxy, a time without a unit is in milliseconds. */
     static long millis(Directive origin, String time) {
         String unit = Patterns.without(time, "^[0-9]{1,12}");
         Integer factor = MILLIS_PER_UNIT.get(unit);

@@ -117,7 +117,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Call this after the last rule. No reject rule follows the remaining accept rules, so they are harmless. */
+    /** Call this after the last rule. An unconverted accept rule is harmless if no reject rule follows it. */
     void finish() {
         unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));
     }

@@ -124,7 +124,7 @@ final class HaproxySection {
         modeLine = Optional.of(line);
     }
 
-    /** Reports an HTTP directive, which Weir cannot apply. In "mode tcp" it is harmless, as HAProxy ignores it too. */
+    /** An HTTP directive is harmless in "mode tcp", because HAProxy ignores it there too. */
     private void reportHttp(Directive line) {
         if (isHttp && line.is("monitor-uri")) {
             line.breaks("the servers would get this request; " + Remarks.USE_READY);
@@ -263,7 +263,7 @@ final class HaproxySection {
         return backend.timeoutOr("tunnel", Math.min(client, server));
     }
 
-    /** Returns a timeout in milliseconds, or {@code otherwise} if it is unset or 0, which HAProxy treats as unset. */
+    /** HAProxy treats a timeout of 0 as unset. */
     private long timeoutOr(String name, long otherwise) {
         long millis = timeouts.getOrDefault(name, 0L);
         return millis > 0 ? millis : otherwise;

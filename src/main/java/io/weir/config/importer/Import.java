@@ -53,7 +53,6 @@ public final class Import {
             this.problems = problems.stream().map(Forms::printable).toList();
         }
 
-        /** The errors, each with its file, line and cause. */
         public List<String> problems() {
             return problems;
         }
@@ -99,7 +98,6 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /** Imports a file. If {@code named} is empty, the file's format is detected. */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
@@ -156,8 +154,8 @@ public final class Import {
     }
 
     /**
-     * Adapts a keepalived configuration to Weir: the imported file if it is keepalived's, otherwise {@code hostFile},
-     * which need not exist. Returns empty if there is no VRRP instance.
+     * Adapts a keepalived configuration to Weir. After an import from HAProxy or nginx, that configuration is read from
+     * {@code hostFile}. Returns empty if that file is missing, or if there is no VRRP instance.
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
@@ -190,7 +188,6 @@ public final class Import {
         return draft.remarks.anyBreaks();
     }
 
-    /** Returns one line for each warning or error, followed by a line that lists the ignored directives. */
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
         Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));

@@ -25,7 +25,7 @@ final class ImportedText {
     private final Path source;
     private final List<Proxy> proxies = new ArrayList<>();
 
-    /** The proxy above which the remarks about a directive are written. */
+    /** Maps a directive to the proxy that it belongs to. The directive's remarks are printed above that proxy. */
     private final Map<Directive, Proxy> places = new HashMap<>();
 
     private final Set<Proxy> leftOut = new HashSet<>();
@@ -126,7 +126,6 @@ final class ImportedText {
         return settings.isEmpty() ? "" : "\n\n :settings\n " + map;
     }
 
-    /** Formats warnings as EDN comments. Equal warnings share one comment, which lists their line numbers. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {

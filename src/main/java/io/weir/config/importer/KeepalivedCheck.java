@@ -44,7 +44,7 @@ final class KeepalivedCheck {
         return TYPES.containsKey(line.keyword());
     }
 
-    /** Parses a directive's number. As in keepalived, an invalid value is replaced by the default, {@code fallback}. */
+    /** An invalid number falls back to the default, as it does in keepalived. */
     double number(Directive line, double fallback) {
         String word = line.wordOr(1, "");
         if (Patterns.matches(word, "[0-9]{1,9}(\\.[0-9]{1,9})?")) {

@@ -31,7 +31,6 @@ final class KeepalivedMacros {
         parameters.put("_INSTANCE", this.host);
     }
 
-    /** Whether a line defines a parameter and continues on the next line. */
     static boolean isContinued(String text) {
         return endsInBackslash(text)
                 && text.contains("=")
@@ -47,7 +46,6 @@ final class KeepalivedMacros {
                 && KeepalivedReader.words(text + " .", false).contains(".");
     }
 
-    /** Expands the conditions, parameters and loops in one line, which yields zero or more lines. */
     List<String> expand(Line line, String text) {
         if (text.indexOf('$') < 0 && text.indexOf('@') < 0 && text.indexOf('~') < 0) {
             return List.of(text);

@@ -80,7 +80,7 @@ final class KeepalivedPool {
             case "real_server" -> realServer(line, listeners);
             case "sorry_server" -> server(line, listeners).isBackup = true;
             case "sorry_server_lvs_method" -> requireSameMethod(line);
-            // The directives of the next two cases are looked up where they are needed.
+            // Other methods convert the directives of the two empty cases below.
             case "protocol", "lb_kind", "lvs_method", "lb_algo", "lvs_sched", "sh-port", "mh-port", "flag-2" -> {}
             case "persistence_timeout", "persistence_granularity", "quorum" -> {}
             case "laddr_group_name" -> sources(line);
@@ -261,7 +261,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** Converts the quorum, the minimum total weight of healthy servers, to :min-targets if there is a backup. */
+    /** keepalived's quorum is a minimum total weight of healthy servers, whereas :min-targets counts servers. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .mapToInt(real -> real.all("weight")

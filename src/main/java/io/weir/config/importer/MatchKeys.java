@@ -31,7 +31,6 @@ final class MatchKeys {
         files.putAll(other.files);
     }
 
-    /** Parses an address, a prefix, or an address with a dotted mask. */
     static Cidr prefix(Directive origin, String text) {
         String[] parts = text.split("/", 2);
         if (Patterns.matches(parts[0], "[\\w.-]*[g-zG-Z][\\w.-]*")) {
@@ -57,7 +56,6 @@ final class MatchKeys {
         return Integer.bitCount(bits);
     }
 
-    /** Returns the longest of the prefixes that contains {@code inner} and has at most {@code maxLength} bits. */
     static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);

@@ -30,7 +30,6 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /** Converts a regex. Throws {@link Unsupported} unless it describes one fixed name or one fixed suffix. */
     static NamePattern regex(String expression, Directive origin) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {

@@ -117,7 +117,7 @@ record NginxReader(Draft draft, Path main) {
             return word.toString();
         }
 
-        /** Whether the next character ends a word. The brace in a variable such as <code>${name}</code> does not. */
+        /** The brace in a variable such as <code>${name}</code> does not end a word. */
         private boolean endsWord() {
             char next = text.charAt(at);
             return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(at - 1) != '$');
@@ -144,7 +144,7 @@ record NginxReader(Draft draft, Path main) {
         }
     }
 
-    /** Parses a time such as {@code 1h30m} to milliseconds. A number without a unit is in seconds. */
+    /** Parses a time such as {@code 1h30m}. In nginx, a number without a unit is in seconds. */
     static long millis(Directive origin, String time) {
         if (!time.matches("([0-9]{1,9}(ms|[smhdwMy]) ?){0,7}[0-9]{1,9}(ms|[smhdwMy])?")) {
             throw origin.refusal("'" + time + "' is not a valid time; the units are ms, s, m, h, d, w, M and y");

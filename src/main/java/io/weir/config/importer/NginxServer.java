@@ -171,8 +171,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram: "proxy_requests" is 1, or it sets no limit and
-     * "proxy_responses" is 0. Warns if these directives limit a session in any other way.
+     * nginx selects a server for each datagram if "proxy_requests" is 1. Without a limit on requests, "proxy_responses
+     * 0" has the same effect.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

@@ -40,7 +40,6 @@ final class NginxVariables {
         assigned.put(set.word(1).replace("$", ""), set);
     }
 
-    /** Compiles a string with variables. */
     Function<Connection, String> template(Directive origin, String text) {
         List<Function<Connection, String>> parts = new ArrayList<>();
         Matcher variable = VARIABLE.matcher(text);

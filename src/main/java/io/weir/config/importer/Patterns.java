@@ -19,12 +19,10 @@ final class Patterns {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }
 
-    /** Splits a table of keywords at white space. */
     static Set<String> keywords(String text) {
         return Set.copyOf(List.of(text.strip().split("\\s+")));
     }
 
-    /** Removes the first match of a regular expression from the text. */
     static String without(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).replaceFirst("");
     }

@@ -20,7 +20,6 @@ final class Pool {
         this.origin = origin;
     }
 
-    /** Whether any server has an address of this family, or a host name that may resolve to such an address. */
     boolean mayServe(IpAddress.Family clients) {
         return servers.stream().anyMatch(server -> server.mayServe(clients));
     }

@@ -91,7 +91,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // Like the imported programs, refuse a client whose servers have all failed, or whose route has no pool.
+        // Reject a client for which no server is available, as the imported load balancer did.
         if (targets.isChecked || routing.routes().anyMatch(Optional::isEmpty)) {
             keys.put("when-no-target", ":reject");
         }
@@ -183,7 +183,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // With an :allow list, deny only its prefixes of the other family. Unlisted clients are already refused.
+        // An :allow list already refuses unlisted clients, so only the listed prefixes may need to be denied.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -257,7 +257,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Formats an :allow or :deny list. Names an input file with exactly these prefixes, so that later edits apply. */
+    /** If an imported file has exactly these prefixes, refers to that file, so that later edits of it take effect. */
     private String clients(String key, List<Cidr> prefixes) {
         if (prefixes.isEmpty()) {
             return "";

@@ -56,7 +56,7 @@ final class Remarks {
         remarks.add(new Remark(about, severity, text));
     }
 
-    /** Creates a directive that stands for something else to report, such as a brace or the whole file. */
+    /** Creates a dummy directive for a remark about something that is not a directive, such as a stray brace. */
     Directive about(Line line, String subject) {
         return new Directive(this, line, List.of(subject));
     }
@@ -72,7 +72,6 @@ final class Remarks {
                 .toList();
     }
 
-    /** Groups remarks that have the same text, severity and file. The groups are in order of first occurrence. */
     static Collection<List<Remark>> grouped(List<Remark> remarks) {
         Map<List<Object>, List<Remark>> groups = new LinkedHashMap<>();
         for (Remark remark : remarks) {

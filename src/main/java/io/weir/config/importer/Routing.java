@@ -32,7 +32,6 @@ record Routing(
 
     private static final long MAX_SAMPLES = 1_000_000;
 
-    /** The imported rules of a service, which select the server pool for a connection. */
     interface Rules {
         Optional<Pool> poolOf(Connection connection);
     }
@@ -49,7 +48,6 @@ record Routing(
         return new Evaluation(listener, matchKeys, rules, origin).routing();
     }
 
-    /** Returns the pool of each route, starting with the default route. */
     Stream<Optional<Pool>> routes() {
         return Stream.of(List.of(defaultPool), bySource.values(), byName.values())
                 .flatMap(Collection::stream);

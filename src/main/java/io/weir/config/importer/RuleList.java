@@ -50,7 +50,7 @@ final class RuleList<T> {
         return results;
     }
 
-    /** Returns the first matching rule's result. Later rules are not evaluated, as an unsupported one would throw. */
+    /** Rules after the first match must not be evaluated, because they may throw {@link Unsupported}. */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);
         int[] next = new int[candidates.size()];

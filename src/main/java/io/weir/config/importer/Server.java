@@ -36,7 +36,6 @@ final class Server {
         this.origin = origin;
     }
 
-    /** Sets {@link #host} to an IP address or a host name. The address may be in brackets. */
     void setHost(String text) {
         if (text.contains(":") || isNumeric(text)) {
             host = origin.address(text).toString();

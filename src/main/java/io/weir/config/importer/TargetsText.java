@@ -36,7 +36,6 @@ final class TargetsText {
         this.commonCheck = isChecked ? common(checks) : Map.of();
     }
 
-    /** Returns the health check keys that can be written once on the proxy, because all targets have the same value. */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
@@ -55,7 +54,6 @@ final class TargetsText {
         return common;
     }
 
-    /** Formats the proxy's :health-check. If it is too long, its timing keys go on a second line. */
     String commonCheck(String lineBreak) {
         String text = Forms.map(commonCheck);
         int timing = text.lastIndexOf(" :interval-ms ");

@@ -62,7 +62,6 @@ final class VrrpText {
         this.trackers = Directive.select(top, "vrrp_script|vrrp_track_process");
     }
 
-    /** Removes the imported virtual servers, and adds Weir's lines. Returns empty if there is no VRRP instance. */
     Optional<VrrpFile> withoutIpvs() {
         if (instances.isEmpty()) {
             return Optional.empty();
@@ -108,7 +107,7 @@ final class VrrpText {
                 notes.stream().map(Forms::printable).toList());
     }
 
-    /** Removes entries from a tracking block. The block is rewritten, as an entry may share its line with a brace. */
+    /** Rewrites the whole block instead of deleting lines, because an entry may share its line with a brace. */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;

@@ -36,7 +36,7 @@ final class CommonKinds {
 
     private CommonKinds() {}
 
-    /** Returns the list only if it has elements, so that a key with an empty list is omitted from the output. */
+    /** An empty result makes the configuration writer omit the key. */
     static <T> Optional<List<T>> nonEmpty(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }

@@ -66,7 +66,6 @@ public final class GroupKind implements Kind<Group> {
         return JsonSchema.reference("Targets");
     }
 
-    /** Returns the definition of the JSON schema named {@code Targets}. */
     public static Map<String, Object> definition() {
         Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
         Map<String, Object> several =
@@ -122,8 +121,8 @@ public final class GroupKind implements Kind<Group> {
     }
 
     /**
-     * Returns an object that compares and prints like {@link Destination#text}, without formatting an address. A host
-     * name never equals an address, because {@code :host} refuses addresses.
+     * Returns a key for detecting duplicate targets. It prints like {@link Destination#text}, but avoids the cost of
+     * formatting an address. A host name cannot duplicate an address, because {@code :host} refuses addresses.
      */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();

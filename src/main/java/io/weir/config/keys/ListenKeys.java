@@ -86,7 +86,8 @@ public final class ListenKeys {
                 || (keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // Skip a listener with an invalid value. A default would match too much, and cause false conflicts.
+            // Skip a listener with an invalid value. With the default in place of that value, the listener could appear
+            // to conflict with other listeners.
             return Optional.empty();
         }
         Set<Protocol> accepted = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);
@@ -113,7 +114,6 @@ public final class ListenKeys {
                 : one.or(() -> several);
     }
 
-    /** Reads {@code :port} or {@code :ports}. On output, {@code :ports} is used only for several ports. */
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "port or port range, such as `\"10000-10100\"`")
                 .maybe(

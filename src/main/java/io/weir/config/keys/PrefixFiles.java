@@ -44,8 +44,8 @@ public final class PrefixFiles {
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}. A printed configuration also has the file's {@code :checksum}, so that a reload
-     * reports an edited file as a change. An admin API request may name only a file that a running proxy has loaded.
+     * Parses {@code {:file "path"}}. Weir adds the file's {@code :checksum} when it prints a configuration, so that a
+     * reload reports an edited file as a change.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file =
@@ -57,8 +57,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * Parses the value of {@code :allow} or {@code :deny}: a vector of prefixes, or a file with one prefix per line.
-     * The file is loaded only if the configuration is EDN text, and never if it is JSON from the admin API.
+     * Loads a named file only if the configuration is EDN text. JSON from the admin API may name only a file that a
+     * running proxy has already loaded.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
@@ -76,7 +76,6 @@ public final class PrefixFiles {
                 .call(parsing::get);
     }
 
-    /** Runs {@code parsing} without loading any prefix files. */
     public static <T> T unread(Supplier<T> parsing) {
         return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
     }

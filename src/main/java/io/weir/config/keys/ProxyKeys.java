@@ -53,7 +53,6 @@ public final class ProxyKeys {
                 settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT));
     }
 
-    /** Readers for the keys whose values contain targets. */
     private static final class Targets {
         private final Kind<Group> group;
         private final Kind<List<SourceRoute>> sourceRoutes;

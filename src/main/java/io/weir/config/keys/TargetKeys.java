@@ -81,7 +81,7 @@ public final class TargetKeys {
     private final Kind<HealthCheck> healthCheck;
     private final Kind<Integer> ports = Kind.PORT.withReader(this::portOrSame);
 
-    /** The proxy's ports if it listens on several, otherwise empty. With several, a target may omit its own port. */
+    /** Empty if the proxy listens on a single port. Otherwise the proxy's ports; a target may then omit its :port. */
     private final List<PortRange> listenerPorts;
 
     TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {

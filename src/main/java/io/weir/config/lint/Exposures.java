@@ -49,7 +49,6 @@ public final class Exposures {
         this.warnings = new ConfigFindings(lines);
     }
 
-    /** Returns security warnings. {@code access} reports what other users of this host may do with a file. */
     public static List<ConfigFinding> in(
             Desired desired, Optional<Path> file, Function<Path, FileAccess> access, Lines lines) {
         Exposures found = new Exposures(desired, access, lines);
@@ -132,7 +131,7 @@ public final class Exposures {
                         warnings.add(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /** Warns if a proxy has the admin API as a target. The proxy's clients then reach the API even on loopback. */
+    /** A proxy that has the admin API as a target exposes the API, even if the API listens only on loopback. */
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
@@ -152,7 +151,7 @@ public final class Exposures {
         return isPort && target.address().equals(api.bind());
     }
 
-    /** Warns about metrics on a public address. Only the monitoring system is assumed to reach a private address. */
+    /** A private address that is not a VIP causes no warning: presumably only the monitoring system can reach it. */
     private void metrics(ControlPlane.Metrics metrics) {
         IpAddress bind = metrics.bind();
         boolean isVip = desired.proxies().stream()

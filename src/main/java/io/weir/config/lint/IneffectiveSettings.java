@@ -60,7 +60,7 @@ public final class IneffectiveSettings {
         this.warnings = new ConfigFindings(lines);
     }
 
-    /** Warns about ineffective settings. {@code hosts} has the configured host names, keyed by their setting's path. */
+    /** @param hosts the configured host names, keyed by their paths in the configuration */
     public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
         IneffectiveSettings found = new IneffectiveSettings(desired, lines);
         found.sections();
@@ -182,7 +182,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Warns about a section that has keys but no :enabled. An explicit {@code :enabled false} is not reported. */
+    /** An explicit {@code :enabled false} is deliberate, so only a missing :enabled causes a warning. */
     private void section(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()

@@ -28,7 +28,7 @@ public final class AddressText {
         return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
     }
 
-    /** Parses an address. For a host name, a prefix or a port, the IllegalArgumentException explains the fix. */
+    /** If the text is a host name or a prefix, or has a port, the IllegalArgumentException explains the fix. */
     public static <T> T parse(String text, Function<String, T> parser, String adviceForName) {
         try {
             return parser.apply(text);

@@ -33,7 +33,6 @@ public final class JsonSchema {
         return Map.of("$ref", "#/components/schemas/" + name);
     }
 
-    /** Returns the schema keyword for an object that must have exactly one of these keys. */
     public static Map<String, Object> exactlyOneOf(List<String> keys) {
         return inOrder(
                 "oneOf",

@@ -23,7 +23,6 @@ public record Key<R, T>(
         String meaning,
         Restart restart) {
 
-    /** Whether a change of a key's value needs a restart. */
     public enum Restart {
         NO,
         YES,

@@ -63,7 +63,6 @@ public final class Keys<R> {
         this.declared = declared;
     }
 
-    /** Starts reading a map. If the value is not a map, reports an error and returns empty. */
     public static <R> Optional<Keys<R>> open(Value value, String allowed, Optional<R> defaults) {
         if (!(value.edn() instanceof Edn.Table table)) {
             return value.refuseFor(allowed);
@@ -139,12 +138,10 @@ public final class Keys<R> {
         return section.whole.place();
     }
 
-    /** Reports an error that concerns this whole configuration map rather than one key. */
     public <T> Optional<T> refuse(String message) {
         return section.whole.refuse(message);
     }
 
-    /** Reports an error at the key's position in the file, or at the enclosing map if the key is missing. */
     public <T> Optional<T> refuse(String name, String message) {
         Value whole = section.whole;
         return written(name).orElseGet(() -> whole.at(name, whole.edn())).refuse(message);
@@ -182,7 +179,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Wraps a getter's result in an Optional. The parser never calls getters, so it gets a cheaper dummy. */
+        /** Returns a cheap dummy while a configuration is being parsed, because parsing never calls the getter. */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

@@ -64,7 +64,6 @@ public interface Kind<T> extends Reader<T> {
         });
     }
 
-    /** Refuses each value that {@code isInvalid} matches, with the error that {@code message} returns for it. */
     default Kind<T> refusing(Predicate<T> isInvalid, Function<T, String> message) {
         return checked(
                 (value, found) -> isInvalid.test(found) ? value.refuse(message.apply(found)) : Optional.of(found));
@@ -204,7 +203,6 @@ public interface Kind<T> extends Reader<T> {
                 "write an IPv4 or IPv6 address as a string");
     }
 
-    /** Refuses values whose address is not unicast. The error message ends with {@code hint}. */
     default Kind<T> unicast(Function<T, IpAddress> address, String hint) {
         return refusing(
                 found -> !isOfOneHost(address.apply(found)),
@@ -287,12 +285,10 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, writer, () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
-    /** Derives a value type from this one: {@code forth} converts parsed values, and {@code back} reverses that. */
     default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
         return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
     }
 
-    /** Accepts a value in a short form or as a map. On output, {@code isMap} decides which form is written. */
     static <T> Kind<T> orMap(Kind<T> plain, Kind<T> map, Predicate<T> isMap) {
         return of(
                 value -> (value.edn() instanceof Edn.Table ? map : plain).read(value),

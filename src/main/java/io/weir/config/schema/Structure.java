@@ -28,12 +28,10 @@ public record Structure<R>(
         Map<String, Object> rules)
         implements Kind<R> {
 
-    /** Creates the structure of a configuration map in which every key has a default value. */
     public static <R> Structure<R> of(String allowed, R defaults, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.of(defaults), record);
     }
 
-    /** Creates the structure of a configuration map that has required keys. */
     public static <R> Structure<R> of(String allowed, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.empty(), record);
     }

@@ -15,8 +15,8 @@ public final class Value {
     private final Edn edn;
     private final ConfigFindings findings;
 
-    // Paths are needed only for errors, so a value keeps just its own step: its key, or else its index in a vector.
-    // A value without a parent keeps its whole path in key.
+    // The enclosing map or vector. Only errors need a value's path, so {@link #path} builds it on demand from the
+    // parents. If there is no parent, {@link #key} holds the whole path.
     private final @Nullable Value parent;
     private final @Nullable String key;
     private final int index;
@@ -49,7 +49,6 @@ public final class Value {
         return above.isEmpty() ? key : above + "." + key;
     }
 
-    /** Returns another value with the same path. */
     public Value with(Edn other) {
         return new Value(other, findings, parent, key, index);
     }
@@ -60,7 +59,6 @@ public final class Value {
         return Optional.empty();
     }
 
-    /** Runs a conversion, and reports the message of an {@link IllegalArgumentException} as this value's error. */
     public <T> Optional<T> attempt(Supplier<T> conversion) {
         try {
             return Optional.of(conversion.get());
@@ -93,12 +91,10 @@ public final class Value {
         };
     }
 
-    /** Describes the value's location for an error message: its line or, for JSON input, its path. */
     String place() {
         return edn.line() == Edn.NO_LINE ? "as " + path() : "on line " + edn.line();
     }
 
-    /** The items of a vector, each with its path. For any other value, reports an error and returns nothing. */
     public Optional<List<Value>> items(String allowed) {
         if (!(edn instanceof Edn.Vector vector)) {
             return refuseFor(allowed);

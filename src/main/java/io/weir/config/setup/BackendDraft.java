@@ -97,7 +97,7 @@ public record BackendDraft(
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
         if (isV4) { // Use loose reverse path filtering (2), which works only if the device has an address.
-            // all/rp_filter need not change: the kernel uses the higher of that value and the device's own.
+            // all/rp_filter need not change: the kernel uses the maximum of the global and the per-device value.
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

@@ -75,7 +75,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
                 + (request.usesBgp() ? "" : vector("\n   :source-addresses", sources(vip)));
     }
 
-    /** Returns the NAT source addresses. With VRRP, the default is a VIP, because it moves on a failover. */
+    /** With VRRP, the NAT source address defaults to a VIP, because a VIP moves to the other node on a failover. */
     private List<IpAddress> sources(IpAddress vip) {
         Family family = request.backendFamily(vip);
         List<IpAddress> given = request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways();
@@ -153,7 +153,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
         return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** Returns the health check settings. UDP targets get no check, because no probe works for every UDP service. */
+    /** UDP targets get no health check, because no probe works for every UDP service. */
     private String checks() {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
@@ -162,7 +162,6 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
                   :health-check-defaults {:type :tcp :interval-ms 2000 :timeout-ms 1000}""";
     }
 
-    /** Returns the settings that connect Weir to keepalived (for VRRP) or to BIRD (for BGP). */
     private String vipKeys() {
         if (request.isPair()) {
             return "\n  ;; Where keepalived reports which node has the VIPs: its vrrp_notify_fifo.\n  :vrrp-notify-fifo \"/run/weir/vrrp\"";

@@ -61,7 +61,7 @@ final class InterfacePlacement {
         request.sources().forEach(this::placeSource);
     }
 
-    /** Returns the VIPs and NAT source addresses that must be on an interface. With BGP, the VIPs are routed. */
+    /** Returns the addresses that must be added to an interface. VIPs that BGP announces need no interface. */
     List<Held> serviceAddresses() {
         Stream<Held> vips = clients.entrySet().stream().map(vip -> Held.single(vip.getValue(), vip.getKey()));
         return request.usesBgp()
@@ -78,7 +78,6 @@ final class InterfacePlacement {
                         .anyMatch(held -> held.interfaceName().equals(clients.get(vip)));
     }
 
-    /** Whether any backend of a VIP is reached through a router. */
     boolean isRouted(IpAddress vip) {
         return request.targets(vip.family())
                 .anyMatch(target -> target.zone().isEmpty()
@@ -125,15 +124,18 @@ final class InterfacePlacement {
         sources.add(Held.single(link, source));
     }
 
-    /** With --address-hook, finds a source address's interface by route, as some clouds give each host only a /32. */
+    /**
+     * Some clouds give each host only a /32, so no local subnet contains the source address. With --address-hook, the
+     * interface may therefore come from the routing table.
+     */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);
         return request.cloud().addressHook().flatMap(_ -> holder.or(() -> network.interfaceTo(source)));
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over. Without --source-address, that is a VIP of the
-     * backends' family, provided that the backends are reached through the VIP's interface.
+     * A VRRP pair needs a NAT source address that moves on a failover. Without --source-address, a VIP is used. That
+     * works only if the backends are reached through the VIP's interface.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);
@@ -148,7 +150,6 @@ final class InterfacePlacement {
         }
     }
 
-    /** Returns the interface towards a backend. For a backend on this host, that is the interface with its address. */
     private Optional<String> interfaceOf(Endpoint target) {
         return network.find(target.address()).map(Held::interfaceName).or(() -> network.interfaceTo(target));
     }
@@ -244,7 +245,6 @@ final class InterfacePlacement {
         }
     }
 
-    /** Finds the interface for a gateway address. A link-local gateway gets the interface towards the backends. */
     private Held placeGateway(IpAddress gateway) {
         if (gateway.isLinkLocal()) {
             return request.targets(gateway.family())

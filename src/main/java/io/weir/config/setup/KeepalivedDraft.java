@@ -73,7 +73,6 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
         return last == 0 ? 1 : last;
     }
 
-    /** Formats a VRRP instance. Addresses outside the instance's address family go into virtual_ipaddress_excluded. */
     private String instance(String name, int routerId, List<Held> addresses, String scripts) {
         IpAddress own = place.own.orElseThrow();
         IpAddress peer = request.peer().orElseThrow();
@@ -81,7 +80,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
                 .filter(held -> held.address().family() == Family.V4)
                 .findFirst()
                 .orElse(addresses.getFirst());
-        // Only one address of the peer is known, so with unicast all instances use the interface that leads to it.
+        // Only one address of the peer is known. So every unicast instance uses the interface towards that address.
         Held sender = request.unicast() ? network.find(own).orElseThrow() : first;
         Predicate<Held> isOfFamily =
                 held -> held.address().family() == sender.address().family();

@@ -24,7 +24,6 @@ public interface Network {
     /** Returns the outgoing interface for an address; empty if there is no route or the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
-    /** Returns the outgoing interface for a target: its IPv6 zone, or else the interface from the routing table. */
     default Optional<String> interfaceTo(Endpoint target) {
         return target.zone().or(() -> interfaceTo(target.address()));
     }
@@ -81,7 +80,6 @@ public interface Network {
 
     record Held(String interfaceName, IpAddress address, Cidr network) {
 
-        /** Returns the address as a /32 or /128, which is how VIPs are added. */
         public static Held single(String interfaceName, IpAddress address) {
             return new Held(interfaceName, address, Cidr.of(address));
         }
@@ -95,7 +93,6 @@ public interface Network {
             return hasNeighbours() && network.contains(other);
         }
 
-        /** Whether the subnet has room for other hosts, that is, whether it is larger than a /32 or /128. */
         public boolean hasNeighbours() {
             return network.prefixLength() < address.family().bits();
         }

@@ -14,7 +14,6 @@ record RequestConflicts(SetupRequest request) {
     static final String NODES_AS_BACKENDS =
             "setup accepts load balancers as backends only with --mode full-nat and without --bgp";
 
-    /** Throws a {@link SetupException} that describes the first conflict in the request and how to fix it. */
     void refuse() {
         request.vips().forEach(this::requireTarget);
         refuseCloud();
@@ -122,7 +121,7 @@ record RequestConflicts(SetupRequest request) {
         }
     }
 
-    /** Validates a unicast VRRP request. VRRP requires at least one VIP in the same address family as the peer. */
+    /** Unicast VRRP requires at least one VIP in the same address family as the peer. */
     private void refuseUnicast() {
         IpAddress peer = request.peer()
                 .orElseThrow(() -> new SetupException(
@@ -137,7 +136,6 @@ record RequestConflicts(SetupRequest request) {
         }
     }
 
-    /** @throws SetupException if a backend would get no clients because of its address family */
     void requireVip(Endpoint target) {
         Family family = target.address().family();
         if (request.vips().stream().noneMatch(vip -> request.backendFamily(vip) == family)) {

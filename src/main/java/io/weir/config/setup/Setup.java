@@ -52,14 +52,13 @@ public final class Setup {
         return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
     }
 
-    /** Returns notes for the operator on how the network must be set up for full NAT with BGP. */
     public List<String> networkNotes() {
         return routedSources.notes();
     }
 
     /**
-     * Returns the options of {@code weir setup} that a comment in a generated configuration records; empty for a
-     * hand-written one. The recorded peers include the node on which setup ran.
+     * {@code weir setup} records its options in a comment of the generated configuration. Returns those options, or
+     * empty for a hand-written file. The recorded peers include the node on which setup ran.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -72,20 +71,21 @@ public final class Setup {
                         .split(" ")));
     }
 
-    /** Returns the text of {@code keepalived.conf}; empty unless the setup is for a VRRP pair. */
     public Optional<String> keepalived() {
         KeepalivedDraft draft = new KeepalivedDraft(request, place, network);
         return request.isPair() ? Optional.of(draft.text(isShared)) : Optional.empty();
     }
 
-    /** Suggests {@code --vm-timers} if this host is a virtual machine in a pair and the option is not set. */
     public Optional<String> timerAdvice() {
         return Optional.of("note: this host is a virtual machine, and a pause of 0.15 s would move the VIPs;"
                         + " add --vm-timers on both hosts to tolerate pauses of 2 s")
                 .filter(_ -> request.isPair() && !request.cloud().hasVmTimers() && network.isVirtualMachine());
     }
 
-    /** Warns about NAT source addresses that are in use. Sends no ARP in a cloud, which may answer for any address. */
+    /**
+     * Warns about NAT source addresses that are already in use. The ARP probe is skipped in a cloud, because a cloud's
+     * network may answer for any address.
+     */
     public List<String> sourceWarnings() {
         List<String> warnings = new ArrayList<>();
         for (IpAddress source : place.sources.stream().map(Held::address).toList()) {
@@ -99,7 +99,6 @@ public final class Setup {
         return List.copyOf(warnings);
     }
 
-    /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
         return request.peering().map(peering -> BirdDraft.of(peering, place.routerId.orElseThrow(), routedSources));
     }
@@ -129,7 +128,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** Empty for a pair, in which keepalived adds the addresses. */
+    /** Empty for a VRRP pair, because keepalived then adds the addresses. */
     private Stream<Held> ownAddresses() {
         return request.isPair() ? Stream.empty() : place.serviceAddresses().stream();
     }
@@ -180,7 +179,7 @@ public final class Setup {
         return String.join(" ", options);
     }
 
-    /** Formats a target as a shell word. Brackets need quotes, or the shell treats them as a glob. */
+    /** The brackets of an IPv6 target need quotes, or the shell treats them as a glob. */
     private static String text(Endpoint target) {
         String text = target.hasPort() ? target.toString() : target.scopedAddress();
         return text.startsWith("[") ? "'" + text + "'" : text;

@@ -97,8 +97,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the nodes of a pair may also be backends. Setup does not generate what the other modes would need on the
-     * backup node: a route for its replies in plain NAT, or the VIP in direct server return.
+     * A node can also be a backend only in full NAT. In plain NAT, the backup node would need a route for its replies.
+     * In direct server return, it would need the VIP. Setup generates neither.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -119,7 +119,6 @@ public record SetupRequest(
                 .findFirst();
     }
 
-    /** Returns the addresses of all load balancers except this host. */
     public List<IpAddress> peers() {
         return Stream.concat(peer.stream(), peering.stream().flatMap(all -> all.morePeers().stream()))
                 .distinct()

@@ -70,7 +70,6 @@ public final class SourceWarnings {
                 + source + " through " + held.interfaceName() + " of this host");
     }
 
-    /** Returns the warning for a source address that another host has; see {@link Network#isTaken}. */
     public static String taken(IpAddress source) {
         return "warning: another host already has the source address " + source
                 + ": name a free address with --source-address. Ignore this warning if the peer already uses the address as Weir's source address";

@@ -71,7 +71,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         return links;
     }
 
-    /** Finds the source address for a target by connecting a datagram socket, which sends nothing. */
+    /** Connecting a datagram socket makes the kernel choose a source address, and sends no packet. */
     private static Optional<IpAddress> sourceTowards(Destination target) {
         if (!(target instanceof Destination.Fixed fixed)) {
             return Optional.empty();
@@ -84,7 +84,6 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         }
     }
 
-    /** Returns the sender prefixes of one address family, omitting any prefix that a shorter one covers. */
     List<Cidr> senders(IpAddress.Family family) {
         return senders.stream()
                 .filter(sender -> sender.address().family() == family)
