@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Changes {
 
-    private static final Map<String, Restart> RESTARTS = restarts("settings", SettingsKeys.STRUCTURE);
+    private static final Map<String, Restart> RESTART_BY_PATH = restarts("settings", SettingsKeys.STRUCTURE);
 
     private final boolean hasAdmin;
     private final boolean hasCluster;
@@ -115,7 +115,8 @@ public final class Changes {
             // :source-routes is not split like this, because API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
-            boolean needsRestart = RESTARTS.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
+            boolean needsRestart =
+                    RESTART_BY_PATH.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
             found.add(new Change(path, text(path, before), text(path, after), needsRestart));
         }
     }
@@ -176,11 +177,11 @@ public final class Changes {
 
     private static Optional<String> text(String path, @Nullable Object value) {
         return Optional.ofNullable(value)
-                .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(shown(path, written)));
+                .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(maskArguments(path, written)));
     }
 
     /** Masks the arguments of external commands, because changes are logged and shown to read-only API clients. */
-    private static Object shown(String path, Object value) {
+    private static Object maskArguments(String path, Object value) {
         return switch (value) {
             case Map<?, ?> commands when path.equals(Secrets.COMMANDS) -> Secrets.withoutArguments(commands);
             case List<?> words when path.startsWith(Secrets.COMMANDS) -> Secrets.withoutArguments(words);

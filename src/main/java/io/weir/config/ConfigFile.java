@@ -136,7 +136,8 @@ public final class ConfigFile {
             // Two mistakes can give valid EDN by accident: writing JSON, and forgetting the closing quote of a string.
             // The usual errors would then be misleading, so report the mistake itself instead.
             throw SyntaxHints.otherFormat(text)
-                    .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
+                    .or(() -> Lines.lineOfMultiLineString(document)
+                            .map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, error))
                     .orElse(invalid);
         }

@@ -69,17 +69,19 @@ public record Lines(Edn document) {
                 : Optional.empty();
     }
 
-    public static Optional<Integer> openString(Edn document) {
+    public static Optional<Integer> lineOfMultiLineString(Edn document) {
         return switch (document) {
             case Edn.Foreign foreign when foreign.isMultiLineString() -> Optional.of(foreign.line());
-            case Edn.Vector vector -> openString(vector.items().stream());
+            case Edn.Vector vector -> lineOfMultiLineString(vector.items().stream());
             case Edn.Table table ->
-                openString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));
+                lineOfMultiLineString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));
             default -> Optional.empty();
         };
     }
 
-    private static Optional<Integer> openString(Stream<Edn> values) {
-        return values.map(Lines::openString).flatMap(Optional::stream).findFirst();
+    private static Optional<Integer> lineOfMultiLineString(Stream<Edn> values) {
+        return values.map(Lines::lineOfMultiLineString)
+                .flatMap(Optional::stream)
+                .findFirst();
     }
 }

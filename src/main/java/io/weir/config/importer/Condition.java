@@ -33,7 +33,7 @@ record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
     }
 
     static Condition ofClients(Set<Cidr> prefixes) {
-        return of(connection -> connection.within(prefixes).isPresent(), prefixes);
+        return of(connection -> connection.longestMatch(prefixes).isPresent(), prefixes);
     }
 
     static Condition all(List<Condition> terms) {

@@ -18,8 +18,8 @@ record Connection(ImportedListener listener, Cidr clients, String name) {
     static final String NO_HELLO = "";
     static final String OTHER_NAME = "?";
 
-    Optional<Cidr> within(Set<Cidr> prefixes) {
-        return MatchKeys.enclosing(clients, clients.prefixLength(), prefixes);
+    Optional<Cidr> longestMatch(Set<Cidr> prefixes) {
+        return MatchKeys.longestEnclosing(clients, clients.prefixLength(), prefixes);
     }
 
     int port() {

@@ -35,9 +35,9 @@ public final class Directive {
         return words.getFirst();
     }
 
-    /** The regular expression {@code keywords} must be a constant, see {@link Patterns#matches}. */
-    boolean is(String keywords) {
-        return Patterns.matches(keyword(), keywords);
+    /** The regex must be a constant, see {@link Patterns#matches}. */
+    boolean is(String keywordRegex) {
+        return Patterns.matches(keyword(), keywordRegex);
     }
 
     String word(int index) {
@@ -102,16 +102,18 @@ public final class Directive {
         return block.stream().filter(inner -> inner.keyword().equals(keyword));
     }
 
-    Optional<Directive> last(String keywords) {
-        return block.reversed().stream().filter(inner -> inner.is(keywords)).findFirst();
+    Optional<Directive> last(String keywordRegex) {
+        return block.reversed().stream().filter(inner -> inner.is(keywordRegex)).findFirst();
     }
 
     boolean has(String keyword) {
         return all(keyword).findAny().isPresent();
     }
 
-    static List<Directive> select(List<Directive> directives, String keywords) {
-        return directives.stream().filter(directive -> directive.is(keywords)).toList();
+    static List<Directive> select(List<Directive> directives, String keywordRegex) {
+        return directives.stream()
+                .filter(directive -> directive.is(keywordRegex))
+                .toList();
     }
 
     /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */

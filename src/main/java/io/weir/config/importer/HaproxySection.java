@@ -254,17 +254,18 @@ final class HaproxySection {
      * a request. Weir does not see the phases, so it must allow the longest timeout.
      */
     private long idleMillis(HaproxySection backend) {
-        long client = timeoutOr("client", NEVER);
-        long server = backend.timeoutOr("server", NEVER);
+        long client = timeoutMillisOr("client", NEVER);
+        long server = backend.timeoutMillisOr("server", NEVER);
         if (isHttp || backend.isHttp) {
-            long keepAlive = Math.max(timeoutOr("http-keep-alive", 0), backend.timeoutOr("http-keep-alive", 0));
-            return Math.max(Math.max(client, server), Math.max(backend.timeoutOr("tunnel", 0), keepAlive));
+            long keepAlive =
+                    Math.max(timeoutMillisOr("http-keep-alive", 0), backend.timeoutMillisOr("http-keep-alive", 0));
+            return Math.max(Math.max(client, server), Math.max(backend.timeoutMillisOr("tunnel", 0), keepAlive));
         }
-        return backend.timeoutOr("tunnel", Math.min(client, server));
+        return backend.timeoutMillisOr("tunnel", Math.min(client, server));
     }
 
     /** HAProxy treats a timeout of 0 as unset. */
-    private long timeoutOr(String name, long otherwise) {
+    private long timeoutMillisOr(String name, long otherwise) {
         long millis = timeouts.getOrDefault(name, 0L);
         return millis > 0 ? millis : otherwise;
     }

@@ -56,7 +56,7 @@ final class MatchKeys {
         return Integer.bitCount(bits);
     }
 
-    static Optional<Cidr> enclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
+    static Optional<Cidr> longestEnclosing(Cidr inner, int maxLength, Set<Cidr> prefixes) {
         for (int length = maxLength; length >= 0; length--) {
             Cidr outer = new Cidr(inner.address(), length);
             if (prefixes.contains(outer)) {

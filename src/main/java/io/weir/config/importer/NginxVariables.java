@@ -113,7 +113,8 @@ final class NginxVariables {
                 matchKeys.prefixes.add(prefix);
             }
         });
-        return connection -> connection.within(values.keySet()).map(values::get).orElse("");
+        return connection ->
+                connection.longestMatch(values.keySet()).map(values::get).orElse("");
     }
 
     private Function<Connection, String> map(Directive map) {

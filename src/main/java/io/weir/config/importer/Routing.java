@@ -100,7 +100,7 @@ record Routing(
         }
 
         private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> among) {
-            return MatchKeys.enclosing(prefix, prefix.prefixLength() - 1, among);
+            return MatchKeys.longestEnclosing(prefix, prefix.prefixLength() - 1, among);
         }
 
         Routing routing() {

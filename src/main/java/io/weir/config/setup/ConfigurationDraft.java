@@ -40,7 +40,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
                 """.formatted(
                         isShared ? "`weir edit` changes all nodes" : "`systemctl reload weir` applies changes",
                         request.vips().stream().map(this::proxy).collect(Collectors.joining("\n\n  ")),
-                        checks().strip().replace("\n", "\n  "),
+                        healthCheckSettings().strip().replace("\n", "\n  "),
                         (isShared ? REVISIONS : "") + settings);
     }
 
@@ -63,7 +63,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
 
     private String forwarding(IpAddress vip) {
         if (request.mode() == Mode.DSR) {
-            return "\n   :mode :dsr" + (place.isRouted(vip) ? "\n   :encapsulation :ipip" : "");
+            return "\n   :mode :dsr" + (place.hasRoutedBackend(vip) ? "\n   :encapsulation :ipip" : "");
         }
         String local = "\n   :local-clients true";
         if (!translatesSource(vip)) {
@@ -154,7 +154,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
     }
 
     /** UDP targets get no health check, because no probe works for every UDP service. */
-    private String checks() {
+    private String healthCheckSettings() {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}
                   :health-check-enabled false""" : """

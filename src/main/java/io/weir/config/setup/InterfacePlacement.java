@@ -78,7 +78,7 @@ final class InterfacePlacement {
                         .anyMatch(held -> held.interfaceName().equals(clients.get(vip)));
     }
 
-    boolean isRouted(IpAddress vip) {
+    boolean hasRoutedBackend(IpAddress vip) {
         return request.targets(vip.family())
                 .anyMatch(target -> target.zone().isEmpty()
                         && network.subnetOf(target.address()).isEmpty());

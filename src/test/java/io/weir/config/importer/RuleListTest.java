@@ -81,7 +81,8 @@ class RuleListTest {
         }
         if (kind == 1) {
             Set<Cidr> prefix = Set.of(PREFIXES.get(random.nextInt(PREFIXES.size())));
-            Predicate<Connection> test = connection -> connection.within(prefix).isPresent();
+            Predicate<Connection> test =
+                    connection -> connection.longestMatch(prefix).isPresent();
             return new Pair(Condition.of(test, prefix), test);
         }
         Pair one = pair(random, depth - 1);
