@@ -74,8 +74,8 @@ final class HostSetup {
     }
 
     /**
-     * Returns true for the first listener with plain NAT. The caller must then run {@link #prepareAll}, because this or
-     * an earlier process may have attached the interfaces without enabling IP forwarding.
+     * Returns true for the first listener with plain NAT. The caller must then run {@link #prepareAll}, because the
+     * attached interfaces may not have IP forwarding enabled yet.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;
@@ -86,7 +86,7 @@ final class HostSetup {
         return isNat && !hadNatListener;
     }
 
-    /** Returns true for the first IPv6 and the first IPv4 loopback target, which both need {@link #prepareAll}. */
+    /** Returns true if the caller must run {@link #prepareAll}, because the target needs further sysctls. */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -96,7 +96,6 @@ final class HostSetup {
         return isNewKind;
     }
 
-    /** Applies the kernel settings to all attached interfaces. */
     void prepareAll() {
         attachments.read().keySet().forEach(name -> {
             enableForwarding(name);
@@ -105,10 +104,7 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /**
-     * Whether the kernel must forward IP packets, which only plain NAT needs. True while no listener is known yet, and
-     * from the first plain NAT listener on, even if that listener is removed later.
-     */
+    /** Only plain NAT needs the kernel's IP forwarding. Plain NAT is assumed until a listener is known. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }
@@ -135,8 +131,8 @@ final class HostSetup {
     }
 
     /**
-     * Sets route_localnet for targets in 127.0.0.0/8. Attach the data path first, because only the data path then keeps
-     * other hosts from sending directly to loopback addresses.
+     * Call this after attaching the data path. With route_localnet on, only the data path keeps other hosts from
+     * reaching loopback addresses.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

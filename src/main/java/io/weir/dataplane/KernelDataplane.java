@@ -211,10 +211,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return sniRouting.refusal();
     }
 
-    /**
-     * Adapts the data path to changed interfaces or routes. This also invalidates the cached next hops. While no Weir
-     * process runs, the data path refreshes the next hops every second.
-     */
+    /** Also invalidates the cached next hops. Without this call, the data path refreshes them every second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -226,17 +223,17 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** Stores this host's current addresses. Thread-safe. */
+    /** Thread-safe. */
     public void writeOwnAddresses() {
         KernelErrors.run(hostTables::writeAddresses);
     }
 
-    /** Recomputes the ports for source NAT from the host's ephemeral port range. Thread-safe. */
+    /** Thread-safe. */
     public void reviewSourcePorts() {
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** For each DSR VIP that has a server on this host, stores the MACs of its other servers. Thread-safe. */
+    /** If this host is itself a DSR server for a VIP, stores the MACs of the VIP's other servers. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -288,12 +285,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
-    /** Returns the BPF map for health checks of DSR targets. Any thread may use it until this object is closed. */
+    /** Any thread may use the table until this object is closed. */
     public CheckTable checks() {
         return new CheckTable(objects.map(MapShape.CHECKS));
     }
 
-    /** Returns the table of session persistence. Any thread may use it until this object is closed. */
+    /** Any thread may use the table until this object is closed. */
     public PersistenceTable persistence() {
         return new KernelPersistence(objects.map(MapShape.PERSISTENCE), loaded.jiffies(), commands::now);
     }
@@ -302,7 +299,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return tables.loads();
     }
 
-    /** Returns the data path's counters. Any thread may read them until this object is closed. */
+    /** Any thread may read the counters until this object is closed. */
     public Counters counters() {
         return counters;
     }
@@ -332,12 +329,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> commands.end(flows));
     }
 
-    /** Opens the stream of flow events. Only one stream may be open, and it must be closed before this object. */
+    /** Only one event source may be open at a time. Close it before this object. */
     public EventSource events() {
         return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies()));
     }
 
-    /** Opens the stream of failed connections, for one reader. The stream must be closed before this object. */
+    /** The result supports only one reader. Close it before this object. */
     public KernelFailures failures(IndexLookup names) {
         return KernelErrors.translate(() -> new KernelFailures(objects, loaded.jiffies(), names));
     }
@@ -347,14 +344,13 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }
 
-    /** Opens the table of peers' flows, usable until {@link #close}. {@link FlowCommandCodec} uses the names. */
+    /** Opens the table of flows that peers have replicated to this node. It is usable until {@link #close}. */
     public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
         FlowCommandCodec codec = new FlowCommandCodec(loaded.jiffies(), proxyNames);
         return KernelErrors.translate(
                 () -> new ShadowTable(objects, commands, codec, tables.sources(), sourceNat::createPortIndex));
     }
 
-    /** Returns this node's own flows, for replication to peers. {@link FlowCommandCodec} uses the names. */
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
         return new OwnFlowTable(objects, new FlowCommandCodec(loaded.jiffies(), proxyNames), commands);
     }

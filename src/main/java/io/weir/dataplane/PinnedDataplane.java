@@ -33,12 +33,7 @@ public final class PinnedDataplane implements AutoCloseable {
         this.tables = new ConfigTables(this::map, Set::of);
     }
 
-    /**
-     * Opens the pinned maps.
-     *
-     * @return empty if no data path is pinned under this path
-     * @throws DataplaneException if the pins cannot be read or belong to another version
-     */
+    /** Returns empty if nothing is pinned. Throws if the pins are unreadable or belong to another Weir version. */
     public static Optional<PinnedDataplane> open(Path pinPath) {
         PinDirectory pins = new PinDirectory(pinPath);
         if (!pins.exists()) {
@@ -56,7 +51,7 @@ public final class PinnedDataplane implements AutoCloseable {
         });
     }
 
-    /** Reads the configuration from the maps. Interface attachments in another network namespace are left out. */
+    /** The result lists no attached interfaces if the data path is in another network namespace. */
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(record, TcHook.Kind.ofKernel());
@@ -64,12 +59,12 @@ public final class PinnedDataplane implements AutoCloseable {
                 () -> tables.read(record.elsewhere().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
     }
 
-    /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */
+    /** If the data path is attached in another network namespace, returns advice on entering that namespace. */
     public Optional<String> elsewhere() {
         return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere());
     }
 
-    /** Returns the data path's counters, which can be read until this object is closed. */
+    /** The counters can be read until this object is closed. */
     public Counters counters() {
         return new Counters(this::map);
     }

@@ -28,7 +28,7 @@ final class SniRouting {
         }
     }
 
-    /** Loads the programs and pins the maps. Call this before writing an SNI route; further calls do nothing. */
+    /** Call this before writing an SNI route. */
     void start() {
         if (isStarted) {
             return;
@@ -40,7 +40,6 @@ final class SniRouting {
         isStarted = true;
     }
 
-    /** Returns why the kernel refused the BPF program for SNI routes; empty if there was no refusal. Thread-safe. */
     Optional<String> refusal() {
         return refusal;
     }

@@ -74,8 +74,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
-     * {@link #startRouting}, which would otherwise clear the source addresses of the targets on this host.
+     * After a restart, call this for every listener before {@link #startRouting}. Otherwise that method would clear
+     * source addresses that translation between IPv4 and IPv6 still needs.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -138,10 +138,9 @@ final class SourceNat {
     }
 
     /**
-     * Handles a change of interfaces, addresses or routes. If the host has lost a NAT source address, the UDP flows
-     * that use it are deleted. These broken flows might never expire, because each datagram from the client keeps them
-     * alive. TCP connections are kept, because the address may come back. The kernel treats its own TCP connections the
-     * same way.
+     * Deletes the UDP flows whose NAT source address the host has lost. These broken flows might never expire, because
+     * each datagram from the client keeps them alive. TCP connections are kept, as in the kernel, because the address
+     * may come back.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {
@@ -169,7 +168,7 @@ final class SourceNat {
         flows.end(stranded);
     }
 
-    /** Chooses the NAT source ports again. Call this periodically: no event reports a new ip_local_port_range. */
+    /** Call this periodically, because the kernel sends no event when ip_local_port_range changes. */
     synchronized void reviewPorts() {
         if (hasPorts) {
             choosePorts();

@@ -21,7 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** Leaves out enum service_flag, so a new flag keeps the hash. That is safe: older versions ignore such flags. */
+    /** Adding a listener flag does not change this hash. That is safe, because older versions ignore unknown flags. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)
@@ -29,10 +29,7 @@ public final class AbiCheck {
 
     private AbiCheck() {}
 
-    /**
-     * Returns the structs, enums and maps of a BPF object that differ from this build's, or that this build does not
-     * know. An object's BTF contains all of its maps, but only the structs and enums that it uses.
-     */
+    /** Checks only the types that the BPF object contains, because the compiler omits unused structs and enums. */
     static List<String> differences(Btf types) {
         return describe(types).entrySet().stream()
                 .filter(type -> !type.getValue().equals(DESCRIPTIONS.get(type.getKey())))
@@ -40,7 +37,6 @@ public final class AbiCheck {
                 .toList();
     }
 
-    /** @throws DataplaneException if the BPF object was compiled for a different ABI */
     public static void require(String object, Btf types) {
         List<String> differences = differences(types);
         if (!differences.isEmpty()) {
@@ -56,7 +52,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Describes each type as text. Do not change the format, because the text's hash names the pinned maps. */
+    /** Do not change the format of the descriptions: their hash names the directory of pinned maps. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -33,7 +33,6 @@ public final class Addresses {
         return read(struct, field, family(family.getInt(struct)));
     }
 
-    /** Reads an address that may be unset. An unset address has the family 0. */
     public static Optional<IpAddress> find(MemorySegment struct, Field field, Field family) {
         return family.get(struct) == Abi.FAMILY_ANY ? Optional.empty() : Optional.of(read(struct, field, family));
     }

@@ -11,11 +11,9 @@ import java.util.Objects;
 /**
  * A member of a C struct. Values of up to 4 bytes are read as unsigned.
  *
- * @param name the member's name in C
  * @param offset the offset in the struct, in bytes
  * @param width the size of one element, in bytes
  * @param count the number of elements; 1 unless the member is an array
- * @param bigEndian whether the member is in network byte order
  */
 public record Field(String name, int offset, int width, int count, boolean bigEndian) {
 
@@ -70,7 +68,6 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         };
     }
 
-    /** Writes this field to a byte array. As with reads, this is faster than using a memory segment. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }
@@ -102,8 +99,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Swaps the bytes if the field is big-endian. This is faster than selecting a ValueLayout by byte order at run
-     * time, because the JIT inlines a memory access only if its layout is a constant.
+     * Swapping bytes here is faster than choosing a ValueLayout by byte order, because the JIT inlines a memory access
+     * only if its layout is a constant.
      */
     private long ordered(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
@@ -113,7 +110,6 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         return struct.asSlice(offset(index), width);
     }
 
-    /** Returns the offset of an array element in the struct, in bytes. */
     public int offset(int index) {
         return index == 0 ? offset : offset + Objects.checkIndex(index, count) * width;
     }

@@ -69,7 +69,7 @@ public final class FlowAbi {
         public static final Field VIP = LAYOUT.field("vip");
         public static final Field TARGET = LAYOUT.field("target");
 
-        /** The flow's index in the flow table. Only the answer to {@code ORDER_READ} has it, in the padding. */
+        /** In its answer to {@code ORDER_READ}, the data path puts the flow's table index into the padding. */
         static final Field PLACE = LAYOUT.field("pad");
 
         private FlowAddresses() {}
@@ -91,7 +91,6 @@ public final class FlowAbi {
         private FlowTotals() {}
     }
 
-    /** The key that identifies a health check's connection: its local port and its destination port. */
     public static final class CheckKey {
         public static final Layout LAYOUT = Layout.of("check_key");
         public static final Field OWN_PORT = LAYOUT.field("own_port");

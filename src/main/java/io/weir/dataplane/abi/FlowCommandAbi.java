@@ -33,7 +33,6 @@ public final class FlowCommandAbi {
         private ShadowOwner() {}
     }
 
-    /** The number of flows replicated from peers (shadows), in total and for each peer. */
     public static final class ShadowState {
         public static final Layout LAYOUT = Layout.of("shadow_state");
         public static final Field ALL = LAYOUT.field("all");

@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Whether the flow is half open, and so may be evicted. The GUEST states count as half open too. A flow enters them
-     * instead of ESTABLISHED if the table has no room for another established flow.
+     * Half-open flows may be evicted. The GUEST states count as half open: they replace ESTABLISHED and CLOSING if the
+     * table has no room for another established flow.
      */
     public boolean isHalfOpen() {
         return switch (this) {

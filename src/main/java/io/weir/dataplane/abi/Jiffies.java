@@ -53,19 +53,18 @@ public record Jiffies(int hz) {
     }
 
     /**
-     * Divides in floating point for speed, because this method runs for every flow. For a division of longs, the C1 JIT
-     * compiler would call a slow function. The result is exact for values below 2^53.
+     * Divides in floating point, because the C1 JIT compiler calls a slow function to divide longs. The result is exact
+     * for values below 2^53.
      */
     private static long divide(long dividend, double divisor) {
         return (long) (dividend / divisor);
     }
 
-    /** Adds nanoseconds to a jiffies value. */
     public long later(long jiffies, long nanos) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Returns {@code now - then}, but at least 0, because a packet may update a timestamp after the clock is read. */
+    /** Never returns a negative time, although a packet may update {@code then} after {@code now} was read. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

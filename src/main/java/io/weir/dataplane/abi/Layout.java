@@ -10,7 +10,6 @@ import java.util.Optional;
 /** The compiled layout of a C struct in {@code bpf/abi/abi.h}. The size is in bytes. */
 public record Layout(String name, int size, List<Field> fields) {
 
-    /** @throws DataplaneException if the compiled data path has no such struct */
     public static Layout of(String name) {
         return Abi.TYPES.struct(name).map(Layout::of).orElseThrow(() -> missing("struct " + name));
     }
@@ -20,7 +19,6 @@ public record Layout(String name, int size, List<Field> fields) {
         return new Layout(compiled.name(), compiled.size(), fields);
     }
 
-    /** @throws DataplaneException if the compiled struct has no such field */
     public Field field(String fieldName) {
         return find(fieldName).orElseThrow(() -> missing("struct " + name + " with a field " + fieldName));
     }
@@ -38,7 +36,6 @@ public record Layout(String name, int size, List<Field> fields) {
         return arena.allocate(size, 8);
     }
 
-    /** Allocates zeroed memory for one struct on the Java heap. */
     public MemorySegment allocate() {
         return MemorySegment.ofArray(new long[Math.ceilDiv(size, Long.BYTES)]).asSlice(0, size);
     }

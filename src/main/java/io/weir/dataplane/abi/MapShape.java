@@ -81,7 +81,6 @@ public final class MapShape {
     /** The maps that exist only if SNI routes are used. They are declared in bpf/abi/hello_maps.h. */
     static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, TARGET_OPTIONS, HELLO_SCRATCH);
 
-    /** All maps except those for SNI routing, in the order of their declarations. */
     public static final List<Btf.MapDeclaration> ALL = Abi.TYPES.maps().stream()
             .filter(map -> !OF_HELLOS.contains(map.name()))
             .toList();

@@ -40,12 +40,10 @@ public final class NodeAbi {
         return mac | (long) interfaceIndex << 48;
     }
 
-    /** Returns the index of an interface's element in the array {@code settings.local_macs}. */
     public static int localMacSlot(int interfaceIndex) {
         return interfaceIndex % Settings.LOCAL_MACS.count();
     }
 
-    /** The capabilities of an interface. */
     public static final class Link {
         public static final Layout LAYOUT = Layout.of("link");
         public static final Field FLAGS = LAYOUT.field("flags");
@@ -87,7 +85,7 @@ public final class NodeAbi {
         private ServerMac() {}
     }
 
-    /** Describes the network interface that delays IP fragments until their datagram's first fragment arrives. */
+    /** The veth interface in which IP fragments wait until the first fragment of their datagram arrives. */
     public static final class WaitingLine {
         public static final Layout LAYOUT = Layout.of("waiting_line");
         public static final Field INTERFACE = LAYOUT.field("interface");
@@ -135,7 +133,6 @@ public final class NodeAbi {
         private Settings() {}
     }
 
-    /** An event that the data path reports about a flow, such as its start or its end. */
     public static final class Event {
         public static final Layout LAYOUT = Layout.of("event");
         public static final Field TIME = LAYOUT.field("time");

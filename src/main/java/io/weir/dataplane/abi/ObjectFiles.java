@@ -18,12 +18,10 @@ public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) 
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    /** Returns this build's BPF objects. */
     public static ObjectFiles shipped() {
         return new ObjectFiles(NAMES, Map.of());
     }
 
-    /** Returns the ELF file of one object. */
     public byte[] elf(String name) {
         return replacements.containsKey(name) ? replacements.get(name) : read(name);
     }

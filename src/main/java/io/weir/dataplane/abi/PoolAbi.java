@@ -13,7 +13,6 @@ public final class PoolAbi {
         private Load() {}
     }
 
-    /** A client prefix in an access list. */
     public static final class AccessKey {
         public static final Layout LAYOUT = Layout.of("access_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -24,7 +23,6 @@ public final class PoolAbi {
         private AccessKey() {}
     }
 
-    /** The timeouts and persistence settings of a proxy. */
     public static final class ProxyOptions {
         public static final Layout LAYOUT = Layout.of("proxy_options");
         public static final Field ESTABLISHED_TIMEOUT_SEC = LAYOUT.field("established_timeout_sec");

@@ -48,7 +48,6 @@ public final class ServiceAbi {
         private Service() {}
     }
 
-    /** The map key of a source route, which consists of a proxy and a client address prefix. */
     public static final class RouteKey {
         public static final Layout LAYOUT = Layout.of("route_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -58,7 +57,6 @@ public final class ServiceAbi {
         private RouteKey() {}
     }
 
-    /** The map value of a source route. It names the target group that serves the matching clients. */
     public static final class Route {
         public static final Layout LAYOUT = Layout.of("route");
         public static final Field GROUP = LAYOUT.field("group");
@@ -76,7 +74,6 @@ public final class ServiceAbi {
         private SniKey() {}
     }
 
-    /** Counts the TLS ClientHello messages that a proxy received, by outcome. */
     public static final class HelloCounts {
         public static final Layout LAYOUT = Layout.of("hello_counts");
         public static final Field OUTCOMES = LAYOUT.field("outcomes");

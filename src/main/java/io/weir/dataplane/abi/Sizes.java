@@ -54,23 +54,19 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. This number depends only on the size of the flow
-     * table, because the two are always resized together. The minimum size leaves room for the source ports of a busy
-     * target's connections in TIME-WAIT.
+     * Returns the number of buckets in the index of NAT source ports. The index is resized only together with the flow
+     * table, so its size must follow from {@link #buckets}. The minimum leaves room for a busy target's connections in
+     * TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /**
-     * Returns three quarters of the connection limit. While the flow table holds this many flows or more, new UDP and
-     * DSR flows get only records that can be evicted. The reason is that their source addresses may be spoofed.
-     */
+    /** From this number of flows on, new UDP and DSR flows can be evicted, because their sources may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }
 
-    /** Returns {@code max_entries} for a map whose size depends on the connection limit, and empty for other maps. */
     public Optional<Integer> of(String map) {
         return switch (map) {
             case MapShape.FLOWS -> Optional.of(buckets());

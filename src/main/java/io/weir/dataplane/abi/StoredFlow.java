@@ -46,7 +46,6 @@ public final class StoredFlow {
         return state() != FlowState.NONE;
     }
 
-    /** Moves to the next record of the bucket. Returns false if there is none. */
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
         for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
@@ -58,7 +57,7 @@ public final class StoredFlow {
         return false;
     }
 
-    /** Visits the records of one bucket of the flow table. Stops and returns false if the visitor returns false. */
+    /** Stops and returns false as soon as the visitor returns false. */
     public boolean each(MemorySegment key, MemorySegment bucket, Predicate<StoredFlow> visitor) {
         load(key.get(ValueLayout.JAVA_INT, 0), bucket);
         while (next()) {
@@ -90,17 +89,13 @@ public final class StoredFlow {
         return target(getByte(FlowAbi.Flow.MODE), tunnel());
     }
 
-    /**
-     * Returns the target's address and port. The flow's {@code mode} and {@code tunnel} determine the address family.
-     * Pass 0 for both if the record was written by an earlier version of Weir that lacks these fields.
-     */
+    /** Pass 0 for {@code mode} and {@code tunnel} if an earlier Weir version wrote the record without these fields. */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
         return new Flow.Peer(
                 address(family, FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
     }
 
-    /** Returns the address family of a client's packets after NAT. */
     public static IpAddress.Family translatedFamily(IpAddress.Family client, int mode) {
         boolean isV4 = (client == IpAddress.Family.V4) == ((mode & FlowAbi.MODE_CROSS_FAMILY) == 0);
         return isV4 ? IpAddress.Family.V4 : IpAddress.Family.V6;
@@ -125,10 +120,7 @@ public final class StoredFlow {
         return FlowState.of(getByte(FlowAbi.Flow.STATE));
     }
 
-    /**
-     * Whether the flow is established, and has seen neither an RST nor both FINs. A TCP flow that is idle past its
-     * timeout still counts. Matches {@code is_open()} in {@code bpf/flow/state.h}.
-     */
+    /** Must match {@code is_open()} in {@code bpf/flow/state.h}. A TCP flow stays open after its idle timeout. */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getByte(FlowAbi.Flow.FLAGS);
@@ -151,7 +143,7 @@ public final class StoredFlow {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
-    /** Returns the source NAT address and port, if any. {@code addresses} resolves keys of the map {@code sources}. */
+    /** Returns the flow's source after NAT. {@code addresses} looks up an address in the BPF map {@code sources}. */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
         int mode = getByte(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
@@ -192,7 +184,7 @@ public final class StoredFlow {
         return (int) get(field);
     }
 
-    /** Reads a field of one byte. Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */
+    /** Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */
     private int getByte(Field field) {
         return bucket[start + field.offset()] & 0xff;
     }

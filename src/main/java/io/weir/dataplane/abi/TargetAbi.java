@@ -12,7 +12,6 @@ public final class TargetAbi {
 
     private TargetAbi() {}
 
-    /** A target's endpoint, and the source address used to reach it. */
     public static final class Target {
         public static final Layout LAYOUT = Layout.of("target");
         public static final Field ADDRESS = LAYOUT.field("address");
@@ -25,7 +24,6 @@ public final class TargetAbi {
         private Target() {}
     }
 
-    /** The key for finding a target's index by its endpoint. */
     public static final class TargetKey {
         public static final Layout LAYOUT = Layout.of("target_key");
         public static final Field ADDRESS = LAYOUT.field("address");
@@ -55,7 +53,6 @@ public final class TargetAbi {
         private TargetCounters() {}
     }
 
-    /** Counts the TCP handshakes between one proxy and one target, by outcome. */
     public static final class HandshakeCounts {
         public static final Layout LAYOUT = Layout.of("handshake_counts");
         public static final Field EVENTS = LAYOUT.field("events");
@@ -63,7 +60,6 @@ public final class TargetAbi {
         private HandshakeCounts() {}
     }
 
-    /** The key of {@link ConnectionCounts}: a proxy number and a target index. */
     public static final class ConnectionKey {
         public static final Layout LAYOUT = Layout.of("connection_key");
         public static final Field PROXY = LAYOUT.field("proxy");

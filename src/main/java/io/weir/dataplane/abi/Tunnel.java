@@ -16,10 +16,7 @@ public final class Tunnel {
 
     private Tunnel() {}
 
-    /**
-     * Encodes the tunnel to a target, or returns 0 if {@code directReturn} uses no tunnel. The tunnel's source address
-     * is left unset. The data path then uses the source address of this host's route to the target.
-     */
+    /** Leaves the tunnel's source address unset, so the data path takes it from this host's route to the target. */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()
                 ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT
@@ -36,7 +33,6 @@ public final class Tunnel {
         return Addresses.family(tunnel >> FAMILY_SHIFT & 0xff);
     }
 
-    /** Returns the direct server return method of a flow, or empty if the flow uses another mode. */
     public static Optional<DirectReturn> directReturn(int mode, int tunnel) {
         return (mode & FlowAbi.MODE_DSR) == 0
                 ? Optional.empty()

@@ -21,7 +21,7 @@ public final class VipFilter {
         this.words = words.clone();
     }
 
-    /** Creates a filter for these listener addresses. An empty Optional stands for any address. */
+    /** An empty Optional stands for a listener on any address. */
     public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
         VipFilter filter = new VipFilter(new int[BITS / Integer.SIZE]);
         Arrays.fill(filter.words, -1);
@@ -29,7 +29,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Adds the address of a listener. An empty Optional stands for any address. */
+    /** An empty Optional stands for a listener on any address. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

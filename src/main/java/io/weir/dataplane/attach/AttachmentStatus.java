@@ -73,7 +73,6 @@ final class AttachmentStatus {
         return Set.copyOf(reasons.keySet());
     }
 
-    /** @param indices the index of each attached interface, by name */
     Map<String, Attachment> all(Map<String, Integer> indices) {
         if (System.nanoTime() - refreshedAt >= REFRESH.toNanos()) {
             readKernel(indices);
@@ -87,7 +86,7 @@ final class AttachmentStatus {
         return all;
     }
 
-    /** Refreshes the cache. After a kernel error, the old values are kept, because they are only informational. */
+    /** A kernel error is only logged, because the status is merely informational. */
     private void readKernel(Map<String, Integer> indices) {
         refreshedAt = System.nanoTime();
         try {

@@ -93,7 +93,7 @@ public final class Attachments {
         return hooks;
     }
 
-    /** Reads the attached hooks by interface name. Unlike {@link #read}, this changes no pin and no file. */
+    /** Unlike {@link #read}, this method changes no pin and no file. */
     public static Map<String, Image.Hook> attachedHooks(PinDirectory pins, TcHook tc) {
         Set<String> names = new TreeSet<>(tc.unpinned());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
@@ -106,7 +106,6 @@ public final class Attachments {
         return hooks;
     }
 
-    /** Returns the XDP mode of each attached interface, and why that mode was chosen. */
     public Map<String, Attachment> reasons() {
         Map<String, Integer> indices = new HashMap<>();
         requests.forEach((name, request) -> indices.put(name, request.hook().interfaceIndex()));
@@ -169,10 +168,9 @@ public final class Attachments {
     }
 
     /**
-     * Attaches the data path to an interface in the given mode. Does nothing if the interface already has that mode. TC
-     * stays attached while XDP is changed, so that no packet is missed.
+     * TC stays attached while the XDP mode changes, so that no packet is missed.
      *
-     * @throws DataplaneException if attaching fails; the previous attachment is then kept
+     * @throws DataplaneException if attaching fails; the interface then keeps its old mode
      */
     public void attach(String name, Image.Hook hook) {
         followRenames();
@@ -202,7 +200,7 @@ public final class Attachments {
         ModeChoice.of(host, link(host, name, hook.interfaceIndex()), hook.mode());
     }
 
-    /** Changes the XDP mode. Detaches the old program first, as native and generic XDP cannot run together. */
+    /** Detaches the old program first, because native and generic XDP cannot run together. */
     private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
         Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
         if (wanted.mode() == XdpMode.TC) {
@@ -257,7 +255,7 @@ public final class Attachments {
         });
     }
 
-    /** A NIC that runs XDP is reattached only after an MTU change. Otherwise any change is a reason to retry XDP. */
+    /** Only a new MTU can break a running XDP program. On a NIC without XDP, any change is a reason to retry. */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();
         return runsXdp ? before.mtu() != now.mtu() : !before.equals(now);
@@ -272,12 +270,11 @@ public final class Attachments {
         }
     }
 
-    /** Returns the names of the interfaces that run Weir's XDP program. */
     public Set<String> withXdp() {
         return xdp.interfaces();
     }
 
-    /** Detaches all of Weir's programs from an interface, which may have been deleted. */
+    /** Also works if the interface has been deleted. */
     public void detach(String name) {
         int index = NetworkInterfaces.index(name).orElse(0);
         xdp.detach(name);

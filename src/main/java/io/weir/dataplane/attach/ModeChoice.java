@@ -87,7 +87,6 @@ public final class ModeChoice {
         return isPhysical ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
-    /** Lists the XDP programs needed for these interfaces. Ignores interfaces that do not exist. */
     public static List<String> programs(Set<String> interfaces, XdpMode wanted) {
         HostLinks host = HostLinks.read();
         return interfaces.stream()

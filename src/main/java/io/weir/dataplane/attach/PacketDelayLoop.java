@@ -73,14 +73,12 @@ public final class PacketDelayLoop {
         this.objects = objects;
     }
 
-    /** Recreates the veth pair if it was deleted. */
     public void repair() {
         if (txIndex != 0 && NetworkInterfaces.name(txIndex).isEmpty()) {
             open();
         }
     }
 
-    /** Creates the veth pair, or reuses the pair that an earlier process created. */
     public void open() {
         try {
             RateLimitedVeth pair = use.interfaces.open(record, use.roundsPerSecond);
@@ -94,7 +92,7 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** Tells the data path which veth to use, or 0 for none. For fragments, also resets the state of the queue. */
+    /** The index 0 tells the data path that there is no veth. Writing an index also resets the fragment queue. */
     private void publish(int interfaceIndex) {
         txIndex = interfaceIndex;
         if (use == Use.TICK) {

@@ -33,9 +33,7 @@ public final class TcHook {
     private final Kind kind;
 
     public enum Kind {
-        /** Programs are attached with pinned TCX links. */
         LINK,
-        /** Programs are attached as filters on the clsact qdisc. A filter does not need to be pinned. */
         FILTER;
 
         public static Kind ofKernel() {
@@ -57,7 +55,7 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /** Returns the interfaces that may have Weir's clsact filter: all owned ones, because a filter has no pin. */
+    /** A clsact filter has no pin that reveals it, so any interface that this data path owns may have one. */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
@@ -85,7 +83,6 @@ public final class TcHook {
                 : List.of();
     }
 
-    /** Attaches the program, replacing Weir's previous program if there is one. */
     void attach(String name, int index, TcDirection direction, BpfProgram program) {
         Path pin = pin(name, direction);
         if (isAttached(name, index, direction)) {
@@ -100,7 +97,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Set the "filters in use" mark even after replacing a filter, because older Weir versions did not set it.
+            // Set the marker even if a filter was only replaced, because older Weir versions did not set it.
             pins.markFilters(true);
         }
     }

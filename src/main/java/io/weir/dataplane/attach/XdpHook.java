@@ -30,7 +30,6 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
         return Xdp.query(index).map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
     }
 
-    /** Returns the error to report if another tool has attached an XDP program to the interface. */
     static Optional<DataplaneException> foreign(NetworkLink link) {
         return Xdp.query(link.index())
                 .map(foreign -> new DataplaneException(

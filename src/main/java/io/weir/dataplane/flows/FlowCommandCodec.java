@@ -46,7 +46,6 @@ public final class FlowCommandCodec {
         FlowOrder.TARGET_PORT.set(command, target.port());
     }
 
-    /** Writes the fields by which the data path looks up a flow. */
     static void writeKey(byte[] command, Flow.Peer client, Flow.Peer vip, int protocol) {
         writeAddress(command, FlowOrder.CLIENT, client.address());
         writeAddress(command, FlowOrder.VIP, vip.address());
@@ -56,7 +55,7 @@ public final class FlowCommandCodec {
         FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
     }
 
-    /** Writes an address into a zeroed command. An IPv4 address fills only the first of the field's four words. */
+    /** The command must be zeroed, because an IPv4 address fills only the first of the field's four words. */
     private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             field.set(command, address.low());
@@ -112,7 +111,7 @@ public final class FlowCommandCodec {
         return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE);
     }
 
-    /** Converts a record of the flow table to the form that is sent to peers. {@code now} is in jiffies. */
+    /** @param now the current time, in jiffies */
     FlowRecord flow(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
         Flow.Peer target = stored.target();
         return new FlowRecord(

@@ -55,7 +55,7 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** Asks the data path to delete the flows. If Java raced with a packet, a flow's end could be counted twice. */
+    /** The data path deletes the flows. A deletion from Java could race with a packet, and be counted twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             int protocol = flow.protocol().number();
@@ -103,7 +103,6 @@ public final class FlowCommands implements AutoCloseable {
         MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, bytes.length);
     }
 
-    /** Collects commands, and sends them whenever the command map is full. */
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
         private final BiConsumer<T, byte[]> answers;

@@ -100,7 +100,7 @@ public final class FlowEvents implements EventSource {
     }
 
     private RawEvent.End end(MemorySegment record, int flags) {
-        // The measurement can be one jiffy too long, so the connection could appear to end before its last packet.
+        // The idle time can be one jiffy too long. The connection would then appear to end before its last packet.
         long idle = Math.max(0, Event.IDLE.get(record) - 1);
         return new RawEvent.End(
                 jiffies.duration(Event.DURATION.get(record)),

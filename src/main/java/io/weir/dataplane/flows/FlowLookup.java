@@ -35,7 +35,7 @@ public final class FlowLookup {
                 new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
-    /** Returns the first matching record for this client and VIP. The record is valid until the next call. */
+    /** The returned record is valid until the next call. */
     public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
         int first = places.bucket(client, protocol.number());
         for (int next = 0; next < Sizes.NEIGHBOURS; next++) {

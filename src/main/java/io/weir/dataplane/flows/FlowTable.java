@@ -63,7 +63,6 @@ public final class FlowTable {
         }
     }
 
-    /** Visits the flows whose key matches the predicate {@code wanted}. Other records are not converted to flows. */
     public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
             walkRecords(maps.map(MapShape.FLOWS), stored -> {
@@ -122,7 +121,7 @@ public final class FlowTable {
         return table.slices(SLICE);
     }
 
-    /** Looks up this node's flows by client, VIP and protocol. Results are in the order of {@code positions}. */
+    /** Returns the flows in the order of {@code positions}. */
     public List<TrackedFlow> find(List<Cursor> positions, FlowCommands commands) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
@@ -131,7 +130,7 @@ public final class FlowTable {
         return found;
     }
 
-    /** Converts flow table records to flows. Ages are computed from the time at which this reader was created. */
+    /** Reads the clock only once, so all flows' ages refer to the time when the reader was created. */
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
@@ -141,7 +140,6 @@ public final class FlowTable {
         private final long now = new Counters(maps).jiffies();
         private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 
-        /** Converts a record. Returns empty if the flow is half open, has ended, or is a replica of a peer's flow. */
         Optional<TrackedFlow> read(StoredFlow stored) {
             FlowState state = stored.state();
             if (!state.isConfirmed()) {

@@ -25,16 +25,15 @@ public final class FlowTotals {
         this.counted = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
     }
 
-    /** Returns the flow's packet and byte counts; empty if nothing was counted. */
     public Optional<Flow.Totals> of(StoredFlow flow) {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
     /**
-     * Returns the flow's packet and byte counts. The data path counts in the flow record, and moves the counts to the
-     * BPF map {@code totals} before they overflow. This method adds both parts. See bpf/flow/totals.h.
+     * Adds up a flow's counts from two places. The data path counts in the flow record, and moves the counts to the BPF
+     * map {@code totals} before they overflow. See bpf/flow/totals.h.
      *
-     * @param recent the counts that are still in the flow record, in its field {@code recent_totals}
+     * @param recent the counts that are still in the flow record
      */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());

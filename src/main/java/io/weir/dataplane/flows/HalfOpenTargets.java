@@ -54,18 +54,12 @@ public final class HalfOpenTargets {
         this.counters = new Counters(maps);
     }
 
-    /**
-     * Returns the number of half-open flows to a target. Call this before counting the active flows, so that a flow
-     * that becomes active between the two reads is not missed.
-     */
+    /** Call this before counting the active flows. Otherwise a flow that becomes active in between is missed. */
     public long on(int target) {
         return counters.halfOpen(target);
     }
 
-    /**
-     * Returns the number of half-open flows from one proxy to a target. If the last scan has expired but {@link #PAUSE}
-     * does not allow a new one yet, returns the target's total for all proxies, which may be too high.
-     */
+    /** May return too high a count: while table scans are paused, it returns the target's total for all proxies. */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
             return 0;
@@ -96,9 +90,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a drain need not wait for an idle flow: a {@code :per-datagram} flow that expects no more replies, or a
-     * flow whose PROXY header was never acknowledged. The latter happens, for example, if this node lost the VIP during
-     * the handshake, and such a flow stays in the table for hours.
+     * A drain does not wait for idle flows. For example, a PROXY header is never acknowledged if this node loses the
+     * VIP during the handshake. That flow then stays in the table for hours.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
@@ -108,8 +101,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a DSR flow was first seen mid-stream, and no later packet has confirmed it. A stray packet, such as a
-     * client's RST after a failover, creates such a flow. The flow stays for hours, so a drain must not wait for it.
+     * A stray packet, such as a client's RST after a failover, creates a DSR flow that no later packet confirms. Such a
+     * flow stays in the table for hours, so a drain must not wait for it.
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)

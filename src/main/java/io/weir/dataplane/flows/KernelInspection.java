@@ -57,7 +57,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         });
     }
 
-    /** Encodes a query for the BPF program. A missing client port becomes 0, which matches no existing connection. */
+    /** A missing client port becomes 0, which matches no existing connection. */
     private static MemorySegment encode(Question question, int interfaceIndex) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate();
         Addresses.write(struct, FlowEnds.CLIENT, FlowEnds.FAMILY, question.client());

@@ -114,7 +114,6 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
         return new Key(PersistenceKey.GROUP.getInt(struct), new Cidr(client, PersistenceKey.PREFIX.getInt(struct)));
     }
 
-    /** Decodes a map entry. Returns empty if the entry has expired. */
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
         Duration left = jiffies.since(now, Persistence.EXPIRES.get(value));
         Optional<Endpoint> server = Addresses.find(value, Persistence.ADDRESS, Persistence.FAMILY)

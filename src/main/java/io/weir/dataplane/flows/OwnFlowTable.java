@@ -41,8 +41,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // Peers take a new table id to mean that this node has lost its flows. So derive the id from the target map,
-        // which unlike the flow map survives a resize.
+        // A new table id tells the peers that this node has lost its flows. A resize replaces the flow map but keeps
+        // the flows, so derive the id from the target map instead.
         this.table = boot() ^ maps.map(MapShape.TARGETS).info().id();
     }
 
@@ -95,8 +95,8 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     /**
-     * Whether peers should hold a replica of the flow. A UDP flow that has timed out is excluded, because peers were
-     * told that it closed. If the flow becomes active again, it is sent to them as a new flow.
+     * Excludes UDP flows that have timed out, because the peers were told that these flows closed. If such a flow
+     * becomes active again, the peers receive it as a new flow.
      */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();

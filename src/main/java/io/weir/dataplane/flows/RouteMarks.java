@@ -36,7 +36,7 @@ public final class RouteMarks {
         routes.forEach((key, _) -> names.put(hash(key), key.getString(ServiceAbi.SniKey.NAME.offset())));
     }
 
-    /** Returns a flow's SNI route. Empty if it had none, began on another node, or if the route was removed. */
+    /** Returns a flow's SNI route. The route is unknown if it was removed, or if the flow began on another node. */
     Optional<String> of(StoredFlow flow) {
         place.set(JAVA_INT, 0, flow.place());
         return flow.splice()
@@ -70,7 +70,6 @@ public final class RouteMarks {
         }
     }
 
-    /** Hashes the server name in a key of the map {@code sni_routes}. */
     static long hash(MemorySegment key) {
         Field name = ServiceAbi.SniKey.NAME;
         long hash = 0;

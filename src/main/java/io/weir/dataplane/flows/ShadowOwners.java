@@ -58,7 +58,6 @@ final class ShadowOwners {
         return number == null ? 0 : count(number);
     }
 
-    /** Returns the peer numbers that appear in replicated flows, but for which no peer name is stored. */
     Set<Integer> nameless() {
         return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
@@ -68,7 +67,6 @@ final class ShadowOwners {
         return number == null ? OptionalInt.empty() : OptionalInt.of(number);
     }
 
-    /** Returns the peer's number, assigning one if necessary. Returns empty if all numbers are in use. */
     OptionalInt number(NodeId owner) {
         OptionalInt known = known(owner);
         if (known.isPresent()) {
@@ -92,14 +90,13 @@ final class ShadowOwners {
                 .findFirst();
     }
 
-    /** Returns the id of the peer's flow table, as stored by {@link #noteTable}; empty if none was stored. */
     OptionalLong table(NodeId owner) {
         Integer number = numbers.get(owner);
         long table = number == null ? 0 : ShadowOwner.TABLE.get(map.get(number));
         return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
-    /** Stores the id of a peer's flow table, unless no number is free. The peer's flows are then not stored either. */
+    /** Does nothing if all peer numbers are taken. In that case, the peer's flows are not stored either. */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));
     }

@@ -45,7 +45,7 @@ public final class ShadowTable implements Shadows {
     private Consumer<List<FlowRecord>> unknownFlows = _ -> {};
 
     /**
-     * Opens the table. Removes the replicas of an earlier process whose peer can no longer be identified.
+     * Removes the replicas for which an earlier Weir process has left no peer name.
      *
      * @param createPortIndex called before the first flow with a translated source port is stored
      */

@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that no replicated flow used in the last scan. The set of used targets would be unbounded,
-     * because peers may use targets that are not configured here.
+     * The configured targets that no replicated flow used in the last scan. Storing the used targets instead could take
+     * unbounded memory, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -85,7 +85,6 @@ public final class ShadowTargets implements AutoCloseable {
         }
     }
 
-    /** Scans the flow table for flows replicated from peers. Removes each such flow's target from {@code targets}. */
     static void removeUsed(BpfMap flows, Set<Endpoint> targets, BooleanSupplier isStopped) {
         FlowTable.walkRecords(flows, stored -> {
             if (stored.state() == FlowState.SHADOWED) {

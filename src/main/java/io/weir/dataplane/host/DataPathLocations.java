@@ -20,7 +20,6 @@ public final class DataPathLocations {
 
     private DataPathLocations() {}
 
-    /** Returns a message that explains why no data path was found under a pin path, and what to do. */
     public static String absence(Path pinPath) {
         try {
             boolean isRecorded = new HostRecord(pinPath).namespace().isPresent();
@@ -35,7 +34,7 @@ public final class DataPathLocations {
         }
     }
 
-    /** Whether this process has its own mount namespace, in which the host's BPF file system may be invisible. */
+    /** In a separate mount namespace, the host's BPF file system may be invisible. */
     private static boolean hasOwnMounts() {
         try {
             return !Files.readSymbolicLink(Path.of("/proc/self/ns/mnt"))

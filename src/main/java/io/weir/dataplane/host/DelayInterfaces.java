@@ -34,16 +34,11 @@ public enum DelayInterfaces {
         this.number = number;
     }
 
-    /** Creates the veth pair or reuses an existing one, and notes it in {@code record} so that it can be removed. */
     public RateLimitedVeth open(HostRecord record, int roundsPerSecond) {
         record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
         return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, QUEUE_BYTES);
     }
 
-    /**
-     * Returns the index of the veth pair's first interface, which has IP forwarding enabled. If that interface is
-     * missing or does not forward, the pair is first created anew and added to {@code record}.
-     */
     public int openForwarding(HostRecord record) {
         String name = name(record, number);
         if (NetworkInterfaces.index(name).isEmpty() || !Sysctls.forwards(name)) {
@@ -54,7 +49,6 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Whether an entry of the {@link HostRecord} names one of this data path's veth pairs. */
     static boolean isValid(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }

@@ -72,8 +72,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // Find the NICs that carry a VLAN and strip its tags in hardware. If a VLAN is on a bond or bridge, the member
-        // NICs carry that VLAN too.
+        // The members of a bond or bridge also carry its VLANs, so check each interface's master too.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -96,7 +95,6 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 | (untagging.contains(link.index()) ? NodeAbi.LINK_UNTAGS : 0);
     }
 
-    /** Whether the interface receives its packets through lower interfaces. */
     boolean isStacked(NetworkLink link) {
         return link.lower() != 0 || !ports(link).isEmpty();
     }

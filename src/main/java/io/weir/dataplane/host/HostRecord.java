@@ -26,10 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostRecord {
 
-    /** An entry of this kind names the network namespace in which the data path is attached. */
     private static final String NAMESPACE = "namespace";
 
-    /** An entry of this kind means that Weir has added a clsact qdisc to an interface. */
     public static final String CLSACT = "clsact";
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
@@ -70,7 +68,7 @@ public final class HostRecord {
         }
     }
 
-    /** Validates an entry from the file, because Weir later acts on the entry as root to undo the recorded change. */
+    /** Entries are validated because Weir later acts on them as root. */
     private boolean isValid(Entry entry) {
         boolean isValid = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
@@ -91,10 +89,7 @@ public final class HostRecord {
         return pins;
     }
 
-    /**
-     * Throws if the data path is attached in another network namespace. If the file names another namespace in which
-     * nothing is attached any more, empties the file.
-     */
+    /** Throws if the data path is attached in another network namespace. */
     public void requireHere() {
         if (namespace().filter(here()::equals).isPresent()) {
             return;
@@ -125,12 +120,10 @@ public final class HostRecord {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }
 
-    /** Removes the namespace entry. The file is deleted when it has no entries left. */
     public void close() {
         entries(NAMESPACE).forEach(this::remove);
     }
 
-    /** Returns the host records of the other Weir instances that are attached in this network namespace. */
     public List<HostRecord> others() {
         return pinned().stream()
                 .filter(other -> !other.equals(pins.root()))
@@ -170,7 +163,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before they are made. An object's first entry is kept, because it has the original value. */
+    /** Call this before making the changes. Only an object's first entry is kept, as it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

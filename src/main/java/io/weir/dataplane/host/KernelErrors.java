@@ -45,7 +45,6 @@ public final class KernelErrors {
         void run() throws IOException;
     }
 
-    /** Runs a file operation. If it fails, the exception's message begins with {@code failure}. */
     static void io(String failure, FileOperation operation) {
         try {
             operation.run();

@@ -31,9 +31,8 @@ public enum KernelFeature {
     }
 
     /**
-     * Probes the running kernel, and returns the features that it lacks. If the kernel has no JIT, the list contains
-     * only {@link #JIT}, because other probes would fail just for that reason. Returns empty if this thread may not
-     * load BPF programs.
+     * Returns empty if this thread may not load BPF programs. Without a JIT, only {@link #JIT} is reported, because
+     * other probes would fail just for that reason.
      */
     static Optional<List<KernelFeature>> missing() {
         return KernelProbes.ifPermitted()

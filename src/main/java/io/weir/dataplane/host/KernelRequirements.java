@@ -22,7 +22,6 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
         return new KernelRequirements(System.getProperty("os.version", ""), KernelFeature::missing);
     }
 
-    /** If a missing kernel feature caused the error, returns a message that names the feature and a remedy. */
     public Optional<String> unmet(KernelException refused) {
         if (!isAboutTheKernel(refused)) {
             return Optional.empty();
@@ -30,7 +29,6 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
         return probe.get().flatMap(this::describe).or(() -> refusedProgram(refused));
     }
 
-    /** Returns a message that names the missing features and a remedy; empty if no feature is missing. */
     public Optional<String> describe(List<KernelFeature> missing) {
         if (missing.isEmpty()) {
             return Optional.empty();
@@ -42,10 +40,7 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
                         : ": install a newer kernel; Linux 6.1 has all required features"));
     }
 
-    /**
-     * Returns an error message if the kernel rejected a BPF program. Returns empty if this process lacks a required
-     * capability, because the missing capability may have caused the rejection.
-     */
+    /** Blames the kernel only if this process has all capabilities, since a missing one also causes a refusal. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())
@@ -54,7 +49,6 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
                         + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
     }
 
-    /** Whether an old kernel may have caused the error. False for errors about privileges, memory or conflicts. */
     private static boolean isAboutTheKernel(KernelException refused) {
         return refused.errno() != Errno.EPERM
                 && switch (refused.category()) {

@@ -40,12 +40,11 @@ public record MapSets(Path root) {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the set with this build's layouts: {@code HASH_next} if it exists, otherwise {@code HASH}. */
+    /** Returns the directory whose maps have this build's layouts. */
     public Optional<Path> own() {
         return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }
 
-    /** Opens the maps of {@link #own}; the result has no maps if there is no such set. */
     public Opened openOwn() {
         return new Opened(own().map(MapSets::open).orElse(Map.of()), true);
     }
@@ -64,14 +63,12 @@ public record MapSets(Path root) {
         return own().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
     }
 
-    /** Removes the directories of maps that are incomplete ({@code _making}) or no longer used ({@code _old}). */
     public void tidy() {
         sets().stream()
                 .filter(set -> isInStage(set, MAKING) || isInStage(set, OLD))
                 .forEach(PinDirectory::removeDirectory);
     }
 
-    /** Pins new maps in a directory whose name marks them as incomplete. */
     public void make(Map<String, BpfMap> maps) {
         Path unfinished = root.resolve(AbiCheck.hash() + MAKING);
         KernelErrors.io("cannot create " + unfinished, () -> OwnFiles.directory(unfinished, PERMISSIONS));
@@ -86,12 +83,11 @@ public record MapSets(Path root) {
         });
     }
 
-    /** Renames the new directory of maps to mark it as complete, so that programs may use the maps. */
     public void markComplete() {
         rename(root.resolve(AbiCheck.hash() + MAKING), next());
     }
 
-    /** Marks older directories of pinned maps as unused. Call this once their flows are copied to {@link #own}. */
+    /** Call this once the flows of the other directories have been copied to {@link #own}. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);
@@ -101,7 +97,7 @@ public record MapSets(Path root) {
         });
     }
 
-    /** Marks the new directory of pinned maps as the active one. Call this once all programs use its maps. */
+    /** Call this once all programs use the new maps. */
     public void activate() {
         if (Files.isDirectory(next())) {
             rename(next(), active());
@@ -114,7 +110,7 @@ public record MapSets(Path root) {
         return maps;
     }
 
-    /** The opened maps of one set, by name, and whether they have the layouts of this build. */
+    /** The maps of one directory. {@code isOwnAbi} means that they have this build's layouts. */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {
@@ -139,7 +135,6 @@ public record MapSets(Path root) {
         return root.resolve(AbiCheck.hash() + NEXT);
     }
 
-    /** Lists the directories of maps. Directories with the suffix {@code _next} come last. */
     private List<Path> sets() {
         return PinDirectory.children(root).stream()
                 .filter(MapSets::isSet)

@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * Weir checks the neighbour entries every 15 s. A check probes a neighbour if its last confirmation is older than
-     * this limit. The limit is below 15 s, so a changed MAC is noticed within two checks (30 s).
+     * A neighbour is probed if its last confirmation is older than this. Weir checks the neighbours every 15 s, so it
+     * notices a changed MAC within 30 s.
      */
     private static final int MAX_AGE_SECONDS = 12;
 
@@ -37,7 +37,6 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** The next hops that the last call of {@link #keep} chose to keep resolved. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;
@@ -106,8 +105,8 @@ public final class NextHopNeighbours {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
         } catch (KernelException failed) {
-            // The kernel refused to refresh the neighbour entry: the interface was just deleted, or has no IPv6. This
-            // is harmless, because the kernel still resolves neighbours on demand.
+            // The interface was just deleted, or has no IPv6. The failure is harmless, because the kernel still
+            // resolves neighbours on demand.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
             }

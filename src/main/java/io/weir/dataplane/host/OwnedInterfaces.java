@@ -18,7 +18,6 @@ public record OwnedInterfaces(HostRecord record) {
 
     static final String KIND = "interface";
 
-    /** Claims an interface for this data path. Throws if another data path owns the interface. */
     public void take(String name, int index) {
         HostRecord.withHostLock(() -> {
             for (HostRecord other : record.others()) {
@@ -36,7 +35,6 @@ public record OwnedInterfaces(HostRecord record) {
         });
     }
 
-    /** Records an interface to which the data path is already attached. */
     public void note(String name, int index) {
         if (!owns(record, name, index)) {
             release(name); // forget any earlier interface that had this name

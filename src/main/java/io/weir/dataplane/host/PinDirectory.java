@@ -25,7 +25,6 @@ public record PinDirectory(Path root) {
 
     private static final String LINKS = "links";
 
-    /** The marker of {@link #markFilters}, for kernels without TCX. */
     private static final String FILTERS = "tc-filters@clsact";
 
     public PinDirectory {
@@ -83,7 +82,6 @@ public record PinDirectory(Path root) {
         KernelErrors.io("cannot use the pin path", () -> OwnFiles.require(root));
     }
 
-    /** @throws DataplaneException if the pin path contains anything that Weir does not create */
     void requireOurs() throws IOException {
         for (Path entry : children(root)) {
             String name = name(entry);
@@ -119,7 +117,6 @@ public record PinDirectory(Path root) {
         KernelErrors.io("cannot create " + mark, () -> OwnFiles.directory(mark, "rwx------"));
     }
 
-    /** All pinned links by name. Ignores pins with unknown names. */
     public Map<LinkName, Path> links() {
         Map<LinkName, Path> links = new LinkedHashMap<>();
         children(root.resolve(LINKS)).forEach(pin -> LinkName.parse(name(pin)).ifPresent(name -> links.put(name, pin)));
@@ -131,7 +128,6 @@ public record PinDirectory(Path root) {
         remove(directory);
     }
 
-    /** Removes all of Weir's pins, and then the directories that have become empty. */
     public List<Path> removeAll() {
         List<Path> removed = new ArrayList<>();
         for (Path entry : children(root)) {
@@ -167,7 +163,7 @@ public record PinDirectory(Path root) {
         return parent != null && Pins.isBpfFileSystem(parent) && Files.isWritable(parent);
     }
 
-    /** Detaches a pinned link, if it exists, and unpins it. Unpinning alone would detach only some time later. */
+    /** Detaches the link explicitly, because unpinning alone would detach it only some time later. */
     public static void detachLink(Path link) {
         if (!Files.exists(link)) {
             return;
@@ -197,7 +193,7 @@ public record PinDirectory(Path root) {
         return String.valueOf(path.getFileName());
     }
 
-    /** Explains a permission error. Usually root created the directory, and Weir now runs as a service user. */
+    /** Usually root has created the directory, and Weir now runs as a service user. */
     private static String notReadable(Path directory) {
         boolean isSubdirectory = MapSets.isSet(directory) || name(directory).equals(LINKS);
         Path dataPath = isSubdirectory ? directory.resolve("..").normalize() : directory;

@@ -30,7 +30,6 @@ public final class RoutesToTargets implements AutoCloseable {
         }
     }
 
-    /** Returns the route to a target; empty if there is none, or if the target is on this host. */
     public Optional<Route> to(Endpoint target) {
         IpAddress address = target.address();
         int zone = target.zone()

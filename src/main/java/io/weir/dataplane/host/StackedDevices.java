@@ -56,7 +56,7 @@ public final class StackedDevices {
         prepared = present;
     }
 
-    /** Applies {@link Sysctls#closeLocalnet} to keepalived's macvlans on an interface. Call this before detaching. */
+    /** Call this before detaching the data path. See {@link Sysctls#closeLocalnet}. */
     public void closeLocalnet(String name) {
         above(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)
@@ -69,15 +69,15 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether keepalived created this macvlan. Only such devices get {@code route_localnet}: they are in private mode,
-     * so all their packets pass the data path, which drops spoofed loopback addresses. A bridge also receives packets
-     * from its other ports, and an ordinary macvlan from its siblings.
+     * Only keepalived's macvlans may get {@code route_localnet}. They are in private mode, so all their packets pass
+     * the data path, which drops spoofed loopback addresses. Bridges and ordinary macvlans also receive packets that
+     * bypass the data path.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 
-    /** Changes a sysctl of the device. Ignores the error if the device was deleted or has no IPv6. */
+    /** Ignores the error if the device was deleted or has no IPv6. */
     private static void set(NetworkLink device, Consumer<String> change) {
         try {
             change.accept(device.name());

@@ -46,7 +46,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int MAX_VALUE_BYTES = 200_000;
 
-    /** Matches the paths of all sysctls that Weir may change. */
     private static final Pattern KNOWN =
             Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
@@ -79,7 +78,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         });
     }
 
-    /** Reads the IPv6 forwarding sysctl of every interface, so that the values can be restored later. */
     private static List<HostRecord.Entry> ipv6Interfaces() {
         List<HostRecord.Entry> before = new ArrayList<>();
         before.add(entry(ALL_IPV6));
@@ -132,7 +130,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
-    /** Whether forwarding is enabled for every address family of an interface. */
     static boolean forwards(String interfaceName) {
         return Stream.of("ipv4", "ipv6")
                 .map(family -> family + "/conf/" + interfaceName + "/forwarding")
@@ -166,7 +163,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[1]));
     }
 
-    /** Reserves these ports, so that the kernel does not use them as ephemeral ports. */
     public void reservePorts(PortRange ports) {
         change(() -> {
             String before = read(RESERVED_PORTS);
@@ -189,7 +185,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         }
     }
 
-    /** Validates a recorded entry: it must name a sysctl that Weir changes, and hold an integer or a port list. */
     static boolean isValid(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
@@ -233,7 +228,6 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         change(() -> setWhileLocked(paths));
     }
 
-    /** Makes changes under the host's lock, and reports them after releasing it. */
     private void change(Supplier<List<String>> changes) {
         HostRecord.withHostLock(changes).forEach(report);
     }

@@ -23,7 +23,6 @@ final class AccessLists {
 
     private final BpfMap map;
 
-    /** The ids of the completely written lists. */
     private final Set<Long> written = new HashSet<>();
 
     AccessLists(BpfMap map) {
@@ -57,11 +56,7 @@ final class AccessLists {
         written.add(list.id());
     }
 
-    /**
-     * Removes all access lists except the given ones.
-     *
-     * @param isComplete false if the BPF map may hold lists that this process did not write, which forces a map scan
-     */
+    /** @param isComplete false if the BPF map may hold lists that this process did not write */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {
             map.removeIf((key, _) -> !used.contains(read(key, AccessKey.LIST)));

@@ -98,7 +98,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    /** Waits for the programs that every host needs. Throws like {@link #program} if the kernel refuses one. */
+    /** Throws like {@link #program} if the kernel refuses a program. */
     public void awaitPrograms() {
         alwaysNeeded().forEach(this::program);
     }
@@ -120,7 +120,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         return map;
     }
 
-    /** Returns all maps by name. The caller must not close the maps. */
+    /** The caller must not close the maps. */
     public Map<String, BpfMap> maps() {
         return Map.copyOf(maps);
     }
@@ -206,7 +206,6 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         };
     }
 
-    /** Creates any missing maps of a BPF object. The object's programs are loaded later. */
     private void createMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
             Btf types = Btf.ofObject(files.elf(object));
@@ -230,7 +229,6 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    /** Loads an object file with its maps, but only the {@code wanted} programs. The caller closes the object. */
     private BpfObject load(String name, Set<String> wanted) {
         try {
             return load(name, UnaryOperator.identity(), wanted);

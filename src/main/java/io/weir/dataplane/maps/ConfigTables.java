@@ -31,7 +31,6 @@ public final class ConfigTables implements AutoCloseable {
     private final ProxyTable proxies;
     private final LoadTable loads;
 
-    /** Whether map entries may have become unused, because a listener has changed since the last {@link #tidy}. */
     private boolean mayHaveUnused;
 
     /** @param sourcesOfFlows returns the keys of the map {@code sources} that flows still use */
@@ -52,8 +51,7 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Prepares the maps at startup. Builds the set of target addresses, removes unused entries, and creates a
-     * {@link VipFilter} if there is none yet. Only the process that owns the maps may call this.
+     * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */
@@ -73,7 +71,7 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Removes unused access lists and proxy options. Call this after a configuration change is fully written. */
+    /** Call this after a configuration change is fully written. */
     public void tidy() {
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);
@@ -130,7 +128,6 @@ public final class ConfigTables implements AutoCloseable {
                 settings.parameters().with(guards.links(), loads.limits(), retiring.read()));
     }
 
-    /** Applies a write to the maps. {@link Write.Attach} and {@link Write.Detach} are not allowed. */
     public void apply(Write write) {
         switch (write) {
             case Write.PutTarget put -> {

@@ -12,7 +12,7 @@ import java.util.Set;
  */
 final class ConnectionTable {
 
-    /** A cleanup runs after this many removals of proxies and targets. Each cleanup can take tens of milliseconds. */
+    /** Cleanups are batched, because each can take tens of milliseconds. */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;
@@ -37,7 +37,6 @@ final class ConnectionTable {
         }
     }
 
-    /** Deletes the counts of removed proxies and targets, so that a reused index starts at zero. */
     void cleanUp() {
         if (removals == 0) {
             return;

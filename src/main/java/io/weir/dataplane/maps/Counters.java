@@ -70,7 +70,6 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     /** The statistics of the BPF timer that removes expired flows, since the timer's map was created. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
-    /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
     public Map<Reason, Long> packetsByReason() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap map = maps.map(MapShape.VERDICTS);
@@ -120,8 +119,9 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Visits a per-proxy field of the targets' counters, once for each CPU. A target has slots for only a few proxies.
-     * Returns true if a target's slots are full: the map {@code connections} then counts the further proxies.
+     * Visits the per-proxy counters of each target, once for each CPU. A target has slots for only a few proxies.
+     *
+     * @return true if a target has no free slot. The map {@code connections} then holds the counters of further proxies
      */
     private boolean forEachProxySlot(Set<Integer> indices, Field field, BiConsumer<Place, MemorySegment> visitor) {
         BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
@@ -190,7 +190,6 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
                 sum.earlyResets() + events.get(counts, TargetAbi.HANDSHAKE_THEN_RESET));
     }
 
-    /** Returns the highest proxy number that appears in the map {@code connections}, or 0. */
     public int highestProxy() {
         return connections().keySet().stream().mapToInt(Place::proxy).max().orElse(0);
     }
@@ -232,7 +231,6 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return sum(map, map.get(key), ConnectionCounts.OPEN, 0);
     }
 
-    /** Counts the open connections of all proxies except the given ones, by target index. */
     public Map<Integer, Long> openOfOtherProxies(Set<Integer> proxies) {
         Map<Integer, Long> open = new HashMap<>();
         unclampedConnections().forEach((place, counts) -> {
@@ -250,7 +248,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return connections;
     }
 
-    /** Reads the connections by proxy and target. A count can briefly be negative, because CPUs are read one by one. */
+    /** A count can briefly be negative, because the CPUs' counters are read one after another. */
     private Map<Place, Connections> unclampedConnections() {
         Map<Place, Connections> counts = new HashMap<>();
         BpfMap map = maps.map(MapShape.CONNECTIONS);
@@ -261,7 +259,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return counts;
     }
 
-    /** Returns the traffic per proxy and target, summed from two BPF maps; see count_traffic() in bpf/flow/counts.h. */
+    /** The data path splits the traffic counts between two maps; see count_traffic() in bpf/flow/counts.h. */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
@@ -369,7 +367,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
                 .sum();
     }
 
-    /** Returns how many reports of one kind (enum budget_number) were lost to a rate limit or a full ring buffer. */
+    /** Counts the reports lost to a rate limit or a full ring buffer. {@code budget} is an enum budget_number. */
     public long omitted(int budget) {
         BpfMap map = maps.map(MapShape.OMITTED);
         return sum(map, map.get(budget));

@@ -28,7 +28,6 @@ public final class GuardTables {
         this.links = links;
     }
 
-    /** At startup, sets {@code target_hosts} to the addresses of the targets that the previous process installed. */
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
         hosts().stream()
@@ -37,7 +36,7 @@ public final class GuardTables {
                 .forEach(hosts::remove);
     }
 
-    /** Sets a target's address. The BPF map is updated before the Java fields, so a failed call can be retried. */
+    /** Updates the BPF map before the Java fields, so that a failed call can be retried. */
     void put(int index, Endpoint endpoint) {
         IpAddress address = endpoint.address();
         if (address.equals(targets.get(index))) {

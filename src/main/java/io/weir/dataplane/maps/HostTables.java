@@ -44,12 +44,6 @@ public final class HostTables {
         this.maps = maps;
     }
 
-    /**
-     * Updates the maps to match the current interfaces and addresses.
-     *
-     * @param attached the interfaces that the data path is attached to
-     * @param withXdp the interfaces that run Weir's XDP program
-     */
     public void refresh(Set<String> attached, Set<String> withXdp) {
         HostLinks host = HostLinks.read();
         written.keySet().retainAll(host.links().keySet());
@@ -79,7 +73,6 @@ public final class HostTables {
         links.removeIf((key, _) -> !wanted.containsKey(key.get(JAVA_INT, 0)));
     }
 
-    /** Builds an interface's map value, and remembers its flags for {@link #isRefusing}. */
     private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags) {
         MemorySegment value = Link.LAYOUT.allocate();
         written.put(link.index(), flags);
@@ -103,15 +96,14 @@ public final class HostTables {
         return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
     }
 
-    /** Whether Weir's XDP program runs on the interface, either directly or through the interface's bond. */
     private static boolean runsXdp(HostLinks host, NetworkLink link, Set<String> withXdp) {
         NetworkLink owner = host.links().getOrDefault(host.bond(link), link);
         return withXdp.contains(owner.name());
     }
 
     /**
-     * Writes the host's MAC addresses to {@code local_macs}, and to a small cache that is indexed by interface. If two
-     * interfaces map to the same cache slot, the one that runs Weir's XDP program gets the slot.
+     * Also fills a small cache of MACs in the map {@code settings}. If two interfaces need the same cache slot, the
+     * interface that runs Weir's XDP program gets it.
      */
     private void writeLocalMacs(HostLinks host, Set<String> withXdp) {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];

@@ -93,7 +93,6 @@ final class MemberLists implements AutoCloseable {
         return weights;
     }
 
-    /** Returns the draining targets of a Maglev table: those that are listed as members but have no slots. */
     List<Integer> draining(Image.Slice slice) {
         if (slice.size() < MIN_SLOTS || read(first(slice)) == UNLISTED) {
             return List.of();

@@ -19,13 +19,12 @@ public final class PortIndex {
 
     private PortIndex() {}
 
-    /** Whether the index exists. Does not open the inner map, because that would require {@code CAP_SYS_ADMIN}. */
+    /** Does not open the inner map, because that would require {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
         return holder != null && holder.get(0).get(JAVA_INT, 0) != 0; // the inner map's id, which is never 0
     }
 
-    /** Creates the index unless it exists, and enables it in the settings. */
     public static void create(BpfObjects objects, Sizes sizes) {
         if (!exists(objects.maps())) {
             try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {

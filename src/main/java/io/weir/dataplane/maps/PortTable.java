@@ -23,7 +23,6 @@ final class PortTable implements AutoCloseable {
         words.writeLong(word, 0, words.readLong(word, 0) & ~(BITS << shift) | (bits & BITS) << shift);
     }
 
-    /** Returns the four flag bits of each port, omitting the ports whose bits are all zero. */
     Map<Integer, Integer> read() {
         Map<Integer, Integer> found = new HashMap<>();
         for (int word = 0; word < words.entries(); word++) {

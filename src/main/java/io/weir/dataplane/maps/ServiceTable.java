@@ -205,7 +205,7 @@ final class ServiceTable {
         return struct;
     }
 
-    /** Decodes a listener's flags. Ignores unknown bits, which a newer Weir version may have left in the map. */
+    /** Ignores unknown bits, which a newer Weir version may have left in the map. */
     private static Set<Flag> flags(int bits) {
         Set<Flag> flags = EnumSet.allOf(Flag.class);
         flags.removeIf(flag -> (bits & flag.bit()) == 0);

@@ -28,9 +28,10 @@ import java.util.stream.IntStream;
  */
 public final class SettingsTable implements AutoCloseable {
 
-    /** How long an idle flow is kept if the flow table has room. See REQ-5 in RFC 5382 (TCP) and RFC 4787 (UDP). */
+    /** How long an idle TCP flow is kept if the flow table has room. See REQ-5 in RFC 5382. */
     private static final Duration TCP_RETENTION = Duration.ofMinutes(124);
 
+    /** How long an idle UDP flow is kept if the flow table has room. See REQ-5 in RFC 4787. */
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
 
     private static final LimitFields SOURCE_LIMIT = new LimitFields(
@@ -110,7 +111,6 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
-    /** Returns the kernel's tick rate (HZ), which this or an earlier process has stored with {@link #begin}. */
     public Jiffies jiffies() {
         return new Jiffies((int) Math.max(1, read(Settings.HZ)));
     }
@@ -141,7 +141,7 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.SEED, parameters.seed());
     }
 
-    /** Reads the parameters. Those of individual interfaces and targets are in other maps, and are left empty. */
+    /** The parameters of individual interfaces and targets are left empty, because other maps hold them. */
     public Image.Parameters parameters() {
         Jiffies jiffies = jiffies();
         long flags = read(Settings.FLAGS);
@@ -237,7 +237,7 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** Adds a VIP to the {@link VipFilter}. VIPs are never removed, because flows can outlive their listener. */
+    /** VIPs are never removed from the filter, because flows can outlive their listener. */
     void addToVipFilter(Optional<IpAddress> address) {
         // Lock the class, not this object, because the replication thread writes through its own SettingsTable.
         synchronized (SettingsTable.class) {

@@ -16,7 +16,7 @@ final class SniTable {
     private final BpfMap counts;
     private final ServiceTable services;
 
-    /** Whether removed proxies may still have counters. Initially true, as a crash may have prevented a cleanup. */
+    /** Orphans are the counters of removed proxies. A crashed Weir process may have left some behind. */
     private boolean mayHaveOrphans = true;
 
     SniTable(BpfMaps maps, ServiceTable services) {

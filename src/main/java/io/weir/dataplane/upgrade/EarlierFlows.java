@@ -25,7 +25,7 @@ interface EarlierFlows {
     /** Whether this flow is still established in the pre-upgrade maps. Also true if the maps cannot tell. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** Returns a reader for these maps. The names of the maps show which version's flow format they have. */
+    /** The names of the maps show which Weir version's flow format they have. */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? new RecordedFlows(source) : new PairedFlows(source.maps());
     }

@@ -22,7 +22,6 @@ final class EarlierTypes {
         return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
     }
 
-    /** Finds a struct that is nested in a map's values. */
     static Layout named(BpfMap map, String name) {
         return of(map).struct(name).map(Layout::of).orElseThrow(() -> unknown(map, name));
     }

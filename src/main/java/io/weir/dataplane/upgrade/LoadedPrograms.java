@@ -32,8 +32,6 @@ public record LoadedPrograms(
         implements AutoCloseable {
 
     /**
-     * The parameters of {@link #load}.
-     *
      * @param listening the names of the client-facing interfaces
      * @param steps called after each step of the {@link Takeover}
      */
@@ -48,7 +46,7 @@ public record LoadedPrograms(
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // A migration of the maps was interrupted. Finish it first, and only then resize the maps if needed.
+            // Finish the interrupted migration first, and only then resize the maps.
             LoadedPrograms finished = load(settings, Set.of(), record, options);
             if (replaced(finished.objects().maps(), sizes).isEmpty()) {
                 return finished;
@@ -95,7 +93,6 @@ public record LoadedPrograms(
         }
     }
 
-    /** Returns the names of the maps that must be replaced because their size has changed. */
     private static Set<String> replaced(Map<String, BpfMap> maps, Sizes sizes) {
         Set<String> replaced = new HashSet<>();
         maps.forEach((name, map) -> {

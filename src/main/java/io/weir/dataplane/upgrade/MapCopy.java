@@ -110,7 +110,7 @@ final class MapCopy {
         return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
-    /** Copies counters into a map that is not in use yet. The skipped fields keep their values in that map. */
+    /** The destination map must not be in use yet. Fields that are not copied keep their values there. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
@@ -127,7 +127,7 @@ final class MapCopy {
         }
     }
 
-    /** Writes a batch of entries to the destination map. Returns the number of entries that did not fit. */
+    /** Returns the number of entries that did not fit. */
     private int flush(MemorySegment batchKeys, MemorySegment batchValues, int count) {
         if (count == 0) {
             return 0;
@@ -157,7 +157,6 @@ final class MapCopy {
     }
 
     private boolean isCopied(MemorySegment oldKey, MemorySegment oldValue) {
-        // Skip array elements that are all zero, or beyond the end of the destination.
         return !to.info().array()
                 || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && oldValue.mismatch(zeros) >= 0);
     }

@@ -113,7 +113,6 @@ final class Migration {
     private int lost;
     private int moved;
 
-    /** Prepares a copy from the old maps to those of {@code objects}. Maps that both share are not copied. */
     Migration(MapSets.Opened source, BpfObjects objects, FlowCommands commands) {
         Map<String, BpfMap> before = source.maps();
         this.commands = commands;
@@ -156,7 +155,7 @@ final class Migration {
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
-    /** Copies the counters to the new maps. Call this before any BPF program starts to use the new maps. */
+    /** Call this before any BPF program starts to use the new maps. */
     void copyCounts() {
         copies.forEach((name, copy) -> {
             if (COUNTS.contains(name)) {

@@ -70,7 +70,6 @@ final class PairedFlows implements EarlierFlows {
         return family == IpAddress.Family.V4 ? "flows4" : "flows6";
     }
 
-    /** Reads the flow table of one address family. */
     private final class Entries {
         private final IpAddress.Family family;
         private final BpfMap table;
@@ -95,7 +94,6 @@ final class PairedFlows implements EarlierFlows {
             this.busyJiffies = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
         }
 
-        /** Looks up the entry for one direction of a flow, and stores the result in {@code value}. */
         boolean lookup(Flow.Peer source, Flow.Peer destination, int protocol) {
             writeKey(source, destination, protocol);
             return table.lookup(key, value);

@@ -60,10 +60,7 @@ final class RecordedFlows implements EarlierFlows {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /**
-     * Whether a stored flow record can be read with the current layout. Records of Weir's third release lack the field
-     * {@code probes}. They are accepted too, because an upgrade does not read that field.
-     */
+    /** Also accepts records of Weir's third release. They lack only {@code probes}, which an upgrade does not read. */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
         thirdRelease.removeIf(field -> field.name().equals("probes"));

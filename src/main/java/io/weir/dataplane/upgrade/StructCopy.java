@@ -23,7 +23,6 @@ record StructCopy(List<Piece> pieces) {
         return pieces.equals(plain(bytes).pieces);
     }
 
-    /** Creates a copier for two structs with the same layout. The copier skips the named fields. */
     static StructCopy without(Layout layout, Set<String> skipped) {
         if (layout.fields().stream().noneMatch(field -> skipped.contains(field.name()))) {
             return plain(layout.size());
@@ -34,10 +33,7 @@ record StructCopy(List<Piece> pieces) {
                 .toList());
     }
 
-    /**
-     * Creates a copier for the fields that have the same name in both layouts and are not skipped. If an array's length
-     * changed, the common elements are copied. If a number's width changed, its low bytes are copied.
-     */
+    /** If an array's length changed, copies the common elements. If a number's width changed, copies its low bytes. */
     static StructCopy of(Btf.Struct before, Layout layout, Set<String> skipped) {
         List<Piece> pieces = new ArrayList<>();
         for (Field field : layout.fields()) {
@@ -80,7 +76,7 @@ record StructCopy(List<Piece> pieces) {
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /** Copies {@code copies} consecutive structs, one per CPU for a per-CPU value. Other bytes are left unchanged. */
+    /** A per-CPU value has {@code copies} consecutive structs. Bytes outside the copied fields stay unchanged. */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

@@ -125,8 +125,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program, so that its maps are created. refusal() loads a program as a side effect, and
-            // returns the kernel's error, if any. Ignore that error, because it affects only SNI routes.
+            // refusal() loads the SNI program, and so creates its maps. Ignore the result, because a refused program
+            // affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -258,7 +258,6 @@ public final class Takeover implements AutoCloseable {
         return objects.map(MapShape.FLOWS).info().maxEntries();
     }
 
-    /** Returns a log line that says which maps were reused, how many flows were copied, and the memory use. */
     String summary(Set<String> adopted) {
         String done = adopted.isEmpty() && migrations.isEmpty()
                 ? "created new maps"
@@ -275,9 +274,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the rest fit into a smaller table. The expiry timer frees them early
-     * only if the table is at least half full, which a high watermark of 0 simulates. Returns as soon as at most {@code
-     * room} flows are left, the whole table was scanned, or 20 seconds have passed.
+     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer frees such
+     * flows early only if the table is at least half full. A high watermark of 0 makes the table look full.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);

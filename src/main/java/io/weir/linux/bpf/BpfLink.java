@@ -52,7 +52,6 @@ public final class BpfLink extends BpfHandle {
         super(descriptor);
     }
 
-    /** Attaches to the driver's or the generic XDP hook. */
     public static BpfLink xdp(BpfProgram program, int interfaceIndex, Xdp.Mode mode) {
         return create("XDP (" + mode.text() + ")", program, interfaceIndex, XDP, mode.flag());
     }
@@ -70,7 +69,7 @@ public final class BpfLink extends BpfHandle {
         return hasAttachType(TCX_INGRESS);
     }
 
-    /** Whether the kernel knows this attach type. A query for the programs of an unknown type fails. */
+    /** A query for attached programs fails if the kernel does not know the attach type. */
     static boolean hasAttachType(int type) {
         try (Arena arena = Arena.ofConfined()) {
             return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))

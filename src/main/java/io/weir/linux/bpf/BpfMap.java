@@ -30,7 +30,6 @@ import java.util.function.Function;
  */
 public final class BpfMap extends BpfHandle {
 
-    /** The update flag BPF_ANY, which creates or replaces the entry. */
     public static final long ANY = 0;
 
     public static final long NO_EXIST = 1;
@@ -51,7 +50,7 @@ public final class BpfMap extends BpfHandle {
     /** Batches read millions of entries per second; reading one entry at a time reaches only 500,000. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
-    /** Small, because most hash maps are nearly empty. Zeroing a large buffer would take as long as reading them. */
+    /** The first batch is small, because most hash maps are nearly empty and zeroing a large buffer is slow. */
     private static final int ENTRIES_IN_FIRST_BATCH = 128;
 
     private final MapInfo info;
@@ -114,7 +113,6 @@ public final class BpfMap extends BpfHandle {
         }
     }
 
-    /** Reads the value of a single-element array map. */
     public MemorySegment element(Arena arena) {
         MemorySegment value = arena.allocate(valueSize, 8);
         lookup(arena.allocateFrom(JAVA_INT, 0), value);
@@ -174,7 +172,7 @@ public final class BpfMap extends BpfHandle {
         remove(word(key));
     }
 
-    /** Deletes the entries whose key and value match. The whole map is read before the first deletion. */
+    /** Reads the whole map before the first deletion. */
     public void removeIf(BiPredicate<MemorySegment, MemorySegment> filter) {
         List<byte[]> keys = new ArrayList<>();
         forEach((key, value) -> {
@@ -212,7 +210,6 @@ public final class BpfMap extends BpfHandle {
         return arena.allocate(memory.byteSize(), 8).copyFrom(memory);
     }
 
-    /** Deletes a key, and returns whether it existed. */
     public boolean delete(MemorySegment key) {
         try {
             return found("deleting from", (int) DELETE.invokeExact(descriptor(), key));
@@ -252,7 +249,6 @@ public final class BpfMap extends BpfHandle {
         }
     }
 
-    /** Visits the entries one key at a time, for maps that do not support batch lookups. */
     private void walkOneByOne(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(keySize(), 8);

@@ -94,12 +94,10 @@ public final class BpfObject implements AutoCloseable {
         return plain;
     }
 
-    /** Finds a map by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectMap map(String mapName) {
         return new ObjectMap(mapName, find(FIND_MAP, "map", mapName));
     }
 
-    /** Finds a program by name, to configure it before {@link #load} or to get its descriptor afterwards. */
     public ObjectProgram program(String programName) {
         return new ObjectProgram(programName, find(FIND_PROGRAM, "program", programName));
     }
@@ -133,7 +131,6 @@ public final class BpfObject implements AutoCloseable {
         }
     }
 
-    /** A map that a BPF object file declares. Loading the object creates it in the kernel. */
     public record ObjectMap(String name, MemorySegment map) {
 
         private static final NativeFunction SET_MAX_ENTRIES =
@@ -155,7 +152,6 @@ public final class BpfObject implements AutoCloseable {
         }
     }
 
-    /** A program that a BPF object file declares. Loading the object creates it in the kernel. */
     public record ObjectProgram(String name, MemorySegment program) {
 
         private static final NativeFunction SET_AUTOLOAD =

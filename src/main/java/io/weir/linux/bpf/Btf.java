@@ -53,8 +53,7 @@ public final class Btf {
      *
      * @param offset the offset in bytes
      * @param size the size of one element in bytes
-     * @param count the number of array elements; otherwise 1
-     * @param bigEndian whether the type is {@code __be16}, {@code __be32} or {@code __be64}
+     * @param count the number of elements; 1 unless the member is an array
      * @param struct the name of the member's type, if that is a struct
      */
     public record Field(String name, int offset, int size, int count, boolean bigEndian, Optional<String> struct) {}

@@ -28,7 +28,6 @@ final class BtfParser {
         }
     }
 
-    /** The .BTF section of a 64-bit ELF file. */
     static ByteBuffer section(byte[] elf) {
         ByteBuffer file = ByteBuffer.wrap(elf).order(ByteOrder.LITTLE_ENDIAN);
         try {

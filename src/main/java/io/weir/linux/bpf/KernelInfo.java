@@ -56,7 +56,6 @@ final class KernelInfo {
                 info.get(JAVA_INT, 20));
     }
 
-    /** Returns the raw data of a BTF object in the kernel. */
     static byte[] btf(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             int size = get("reading the size of BTF data", descriptor, 32).get(JAVA_INT, 8);

@@ -49,7 +49,6 @@ public final class KernelProbes {
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }
 
-    /** Whether the kernel accepts TC programs and compiles them with its JIT. */
     public boolean hasJit() {
         return isCompiled(CLEAR_R0, EXIT);
     }

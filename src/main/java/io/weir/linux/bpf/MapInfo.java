@@ -37,7 +37,6 @@ public record MapInfo(
         return type == PERCPU_HASH || type == PERCPU_ARRAY || type == LRU_PERCPU_HASH;
     }
 
-    /** Whether the map is an array: every index has a value, and none can be deleted. */
     public boolean array() {
         return type == ARRAY || type == PERCPU_ARRAY;
     }

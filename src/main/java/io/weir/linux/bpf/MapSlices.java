@@ -43,7 +43,6 @@ public final class MapSlices implements AutoCloseable {
         return !finished;
     }
 
-    /** Visits all remaining entries, until the visitor returns false. */
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
         while (!finished) {
             next(visitor);

@@ -33,7 +33,6 @@ public final class MappedArray implements AutoCloseable {
                 "mapping " + map + " into memory", map.descriptor(), 0, bytes, Libc.PROT_READ | Libc.PROT_WRITE, arena);
     }
 
-    /** Returns the distance in bytes between the starts of consecutive values. */
     public int stride() {
         return stride;
     }

@@ -65,7 +65,6 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         }
     }
 
-    /** Whether clsact has no filter at all in this direction. */
     public static boolean hasNone(int interfaceIndex, TcDirection direction) {
         return priorities(interfaceIndex, direction).findAny().isEmpty();
     }
@@ -100,7 +99,6 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         }
     }
 
-    /** Attaches a program, or replaces the program of this filter. */
     public void attach(BpfProgram program) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);

@@ -11,6 +11,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Locale;
 import java.util.Optional;
 
+/** Queries the XDP program of an interface. */
 public final class Xdp {
 
     // The size and field offsets of libbpf's struct bpf_xdp_query_opts.
