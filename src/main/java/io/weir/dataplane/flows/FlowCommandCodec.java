@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 /** Converts between replicated flows and the data path's commands and records. Not thread-safe. */
 public final class FlowCommandCodec {
 
-    /** The cap on a flow's age, in jiffies. It is well below 2^31, where 32-bit time comparisons overflow. */
-    private static final long MAX_AGE = 1L << 30;
+    /** This cap is well below 2^31, where 32-bit time comparisons overflow. */
+    private static final long MAX_AGE_JIFFIES = 1L << 30;
 
     /** The largest proxy number that fits in a flow record. It is never assigned. */
     private static final int UNKNOWN_PROXY = 0xffffff;
@@ -108,7 +108,7 @@ public final class FlowCommandCodec {
     }
 
     private long ticks(long millis) {
-        return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE);
+        return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE_JIFFIES);
     }
 
     /** @param now the current time, in jiffies */

@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 /** Reads the kernel's flow table. */
 public final class FlowTable {
 
-    /** The number of buckets that are read at once. Together they take 270 KB, and stay in a core's cache. */
-    private static final int SLICE = 128;
+    /** This many buckets take 270 KB, and stay in a core's cache. */
+    private static final int BUCKETS_PER_READ = 128;
 
     private final BpfMaps maps;
     private final Jiffies jiffies;
@@ -118,7 +118,7 @@ public final class FlowTable {
     }
 
     static MapSlices slices(BpfMap table) {
-        return table.slices(SLICE);
+        return table.slices(BUCKETS_PER_READ);
     }
 
     /** Returns the flows in the order of {@code positions}. */

@@ -27,7 +27,7 @@ public final class HalfOpenTargets {
     private static final long FRESH_NANOS = 1_000_000_000L;
 
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
-    private static final int PAUSE = 10;
+    private static final int PAUSE_FACTOR = 10;
 
     /** How long a drain waits for replies on a {@code :per-datagram} flow, counted from the flow's last datagram. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
@@ -66,7 +66,7 @@ public final class HalfOpenTargets {
         }
         long now = nanos.getAsLong();
         if (now - readAt >= FRESH_NANOS) {
-            if (now - readAt < PAUSE * lastReadNanos) {
+            if (now - readAt < PAUSE_FACTOR * lastReadNanos) {
                 return on(target);
             }
             flows = read();

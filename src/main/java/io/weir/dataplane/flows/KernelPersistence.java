@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** An entry from a peer is backdated by this many jiffies, so that it is not sent back as a recent change. */
-    private static final int LONG_AGO = 1 << 24;
+    /** An entry from a peer is backdated, so that it is not sent back as a recent change. */
+    private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override
     public void sweep(BiConsumer<PersistenceEntry, Duration> visitor) {
@@ -58,7 +58,8 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
                     map.lookup(struct, value) ? entry(other.key(), value, now) : Optional.empty();
             PersistenceEntry merged = own.map(known -> known.merged(other)).orElse(other);
             if (!own.equals(Optional.of(merged))) {
-                put(struct, value, merged, now, own.isPresent() ? Persistence.CHANGED.get(value) : now - LONG_AGO);
+                long changed = own.isPresent() ? Persistence.CHANGED.get(value) : now - BACKDATE_JIFFIES;
+                put(struct, value, merged, now, changed);
             }
         });
     }

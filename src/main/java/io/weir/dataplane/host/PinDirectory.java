@@ -25,7 +25,7 @@ public record PinDirectory(Path root) {
 
     private static final String LINKS = "links";
 
-    private static final String FILTERS = "tc-filters@clsact";
+    private static final String FILTER_MARKER = "tc-filters@clsact";
 
     public PinDirectory {
         root = Pins.canonical(root);
@@ -109,7 +109,7 @@ public record PinDirectory(Path root) {
      * pinned, so scripts such as {@code weir-ready} need this marker to detect an attached data path.
      */
     public void markFilters(boolean areAttached) {
-        Path mark = root.resolve(LINKS).resolve(FILTERS);
+        Path mark = root.resolve(LINKS).resolve(FILTER_MARKER);
         if (!areAttached) {
             remove(mark);
             return;
@@ -149,7 +149,7 @@ public record PinDirectory(Path root) {
     }
 
     private static boolean isLink(Path pin) {
-        return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTERS);
+        return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTER_MARKER);
     }
 
     /** Treats every file in a directory of maps as a map, because other versions may use other map names. */

@@ -46,7 +46,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int MAX_VALUE_BYTES = 200_000;
 
-    private static final Pattern KNOWN =
+    private static final Pattern CHANGEABLE =
             Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
 
@@ -73,12 +73,12 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
                 return setWhileLocked(List.of(interfacePath));
             }
-            record.add(forwards ? inherited() : ipv6Interfaces());
+            record.add(forwards ? inherited() : readIpv6Forwarding());
             return setWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
     }
 
-    private static List<HostRecord.Entry> ipv6Interfaces() {
+    private static List<HostRecord.Entry> readIpv6Forwarding() {
         List<HostRecord.Entry> before = new ArrayList<>();
         before.add(entry(ALL_IPV6));
         try (Stream<Path> interfaces = Files.list(ROOT.resolve("ipv6/conf"))) {
@@ -188,7 +188,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     static boolean isValid(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
-                : KNOWN.matcher(entry.subject()).matches() && entry.before().matches("-?[0-9]{1,10}");
+                : CHANGEABLE.matcher(entry.subject()).matches()
+                        && entry.before().matches("-?[0-9]{1,10}");
     }
 
     /** Restores the sysctls in the order of their changes, except those that another Weir instance needs. */

@@ -23,14 +23,14 @@ final class AccessLists {
 
     private final BpfMap map;
 
-    private final Set<Long> written = new HashSet<>();
+    private final Set<Long> writtenIds = new HashSet<>();
 
     AccessLists(BpfMap map) {
         this.map = map;
     }
 
     void put(AccessList list) {
-        if (list.equals(AccessList.NONE) || written.contains(list.id())) {
+        if (list.equals(AccessList.NONE) || writtenIds.contains(list.id())) {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
@@ -53,19 +53,19 @@ final class AccessLists {
                 map.updateAll(keys, values, filled[0]);
             }
         }
-        written.add(list.id());
+        writtenIds.add(list.id());
     }
 
     /** @param isComplete false if the BPF map may hold lists that this process did not write */
     void retain(Set<Long> used, boolean isComplete) {
-        if (written.retainAll(used) || !isComplete) {
+        if (writtenIds.retainAll(used) || !isComplete) {
             map.removeIf((key, _) -> !used.contains(read(key, AccessKey.LIST)));
         }
-        written.addAll(used);
+        writtenIds.addAll(used);
     }
 
     boolean hasAny() {
-        return !written.isEmpty();
+        return !writtenIds.isEmpty();
     }
 
     static void write(MemorySegment struct, Field words, long id) {

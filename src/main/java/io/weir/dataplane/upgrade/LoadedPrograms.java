@@ -48,14 +48,14 @@ public record LoadedPrograms(
         if (pins.sets().isInterrupted()) {
             // Finish the interrupted migration first, and only then resize the maps.
             LoadedPrograms finished = load(settings, Set.of(), record, options);
-            if (replaced(finished.objects().maps(), sizes).isEmpty()) {
+            if (mapsToReplace(finished.objects().maps(), sizes).isEmpty()) {
                 return finished;
             }
             finished.close();
         }
         Set<String> replaced;
         try (MapSets.Opened own = pins.sets().openOwn()) {
-            replaced = replaced(own.maps(), sizes);
+            replaced = mapsToReplace(own.maps(), sizes);
         }
         return load(settings, replaced, record, options);
     }
@@ -93,7 +93,7 @@ public record LoadedPrograms(
         }
     }
 
-    private static Set<String> replaced(Map<String, BpfMap> maps, Sizes sizes) {
+    private static Set<String> mapsToReplace(Map<String, BpfMap> maps, Sizes sizes) {
         Set<String> replaced = new HashSet<>();
         maps.forEach((name, map) -> {
             if (sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent()) {
