@@ -5,7 +5,6 @@ import java.util.Map;
 /** A positive kernel error number, its name from errno.h, and advice (possibly empty) for a failed bpf(2) call. */
 public record Errno(int number, String name, Category category, String advice) {
 
-    /** Kinds of failure that a caller can handle differently. */
     public enum Category {
         NOT_FOUND,
         EXISTS,
@@ -61,7 +60,6 @@ public record Errno(int number, String name, Category category, String advice) {
             known(ENOBUFS, "ENOBUFS", Category.FULL, ""),
             known(524, "ENOTSUPP", Category.UNSUPPORTED, "not supported by the driver or the kernel"));
 
-    /** Looks up an errno, which may be given as a positive or negative number. */
     public static Errno of(int number) {
         int positive = Math.abs(number);
         return KNOWN.getOrDefault(positive, new Errno(positive, "errno " + positive, Category.OTHER, ""));

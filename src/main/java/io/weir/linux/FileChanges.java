@@ -40,7 +40,6 @@ public final class FileChanges implements AutoCloseable {
 
     private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
 
-    /** The size of struct inotify_event without the name. */
     private static final int HEADER = 16;
 
     private static final int BUFFER = 16 << 10;
@@ -85,7 +84,7 @@ public final class FileChanges implements AutoCloseable {
         }
     }
 
-    /** Adds an inotify watch. Returns the watch descriptor, or a negative number if the path does not exist. */
+    /** Returns the watch descriptor, or a negative number if the path does not exist. */
     private int add(Path path, int mask) {
         try (Arena arena = Arena.ofConfined()) {
             return (int) ADD.callErrno(queue.number(), arena.allocateFrom(path.toString()), mask);
@@ -158,7 +157,6 @@ public final class FileChanges implements AutoCloseable {
         }
     }
 
-    /** Wakes up the thread that is blocked in {@link #await}. */
     @Override
     public void close() {
         poll.end();

@@ -48,7 +48,6 @@ public final class InterruptiblePoll {
         return false;
     }
 
-    /** Whether there is input now. Does not wait. */
     public boolean hasInput() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment polls = polls(arena);
@@ -57,12 +56,12 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Allocates two struct pollfd. In little-endian order, the second int of each is "events" and then "revents". */
+    /** Allocates two struct pollfd. Each is two ints: the descriptor, then "events" and "revents" packed together. */
     private MemorySegment polls(Arena arena) {
         return arena.allocateFrom(JAVA_INT, input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
     }
 
-    /** Wakes up the waiting thread, unless that thread has already closed the eventfd with {@link #release}. */
+    /** Wakes up the waiting thread. This is safe even after {@link #release}. */
     public synchronized void end() {
         ended = true;
         if (!released) {

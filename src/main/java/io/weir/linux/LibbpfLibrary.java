@@ -14,7 +14,6 @@ public final class LibbpfLibrary {
 
     private LibbpfLibrary() {}
 
-    /** Loads the library, or throws a {@link KernelException} that says what to install. */
     public static SymbolLookup load() {
         return load(System.getProperty("weir.libbpf"));
     }

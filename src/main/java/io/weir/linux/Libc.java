@@ -152,7 +152,7 @@ public final class Libc {
         KILL.checkErrno("sending SIGHUP to process " + process, (int) process, SIGHUP);
     }
 
-    /** Whether a time service such as NTP synchronizes the system clock. This is a read-only adjtimex(2) call. */
+    /** Asks adjtimex(2) whether a service such as NTP synchronizes the clock. The call changes nothing. */
     public static boolean isClockSynchronised() {
         try (Arena arena = Arena.ofConfined()) {
             return (int) ADJTIMEX.checkErrno("reading the clock's state", arena.allocate(TIMEX_BYTES, 8)) != TIME_ERROR;

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. The few
- * frequently called functions use {@link #hot} and {@code invokeExact} instead.
+ * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. Frequent callers
+ * use {@link #hot} instead.
  *
- * <p>All functions share one native signature. Java generates a dozen classes per signature, so forty signatures would
- * take a fifth of the startup time. Sharing works because 64-bit Linux passes each integer or pointer in its own word,
- * even to variadic functions, and because a C function ignores extra arguments.
+ * <p>All functions share one native signature, because generating the classes for forty signatures would take a fifth
+ * of the startup time. One signature is enough on 64-bit Linux: each integer or pointer is passed in its own word, even
+ * to a variadic function, and a C function ignores extra arguments.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeFunction {
@@ -34,10 +34,7 @@ public final class NativeFunction {
 
     private static final int WORDS = 7;
 
-    /**
-     * The method handle for all calls. It declares every argument as a pointer, even an integer, because Java keeps an
-     * argument's memory alive during the call only if the argument is declared as a pointer.
-     */
+    /** Declares all arguments as pointers, because Java keeps only a pointer argument's memory alive during a call. */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
             Linker.Option.captureCallState("errno"),
@@ -88,7 +85,6 @@ public final class NativeFunction {
         invoke(arguments);
     }
 
-    /** Calls a libbpf function, and throws a {@link KernelException} if it fails. */
     public int check(String operation, Object... arguments) {
         return checkExcept(Set.of(), operation, arguments);
     }

@@ -13,7 +13,6 @@ public final class NotifySocket {
     private static final int AF_UNIX = 1;
     private static final int MSG_NOSIGNAL = 0x4000;
 
-    /** The size of the address family field that precedes the path in struct sockaddr_un. */
     private static final int FAMILY_BYTES = 2;
 
     private static final int PATH_BYTES = 108;

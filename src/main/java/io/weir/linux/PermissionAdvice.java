@@ -26,7 +26,6 @@ public final class PermissionAdvice {
 
     private PermissionAdvice() {}
 
-    /** Whether the calling thread has all capabilities needed to load and attach programs. */
     public static boolean hasCapabilities() {
         try {
             return hasCapabilities(
@@ -46,7 +45,7 @@ public final class PermissionAdvice {
         return hasCapabilities ? REFUSED : MISSING;
     }
 
-    /** Checks the capabilities, given the lines of /proc/PID/status and the link target of /proc/PID/ns/user. */
+    /** Takes the lines of /proc/PID/status, and the link target of /proc/PID/ns/user. */
     static boolean hasCapabilities(List<String> status, String users) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.

@@ -7,7 +7,6 @@ import java.util.Optional;
 /**
  * The settings of the admin API.
  *
- * @param enabled whether the API is served
  * @param bind the address to listen on, which must be a loopback address unless an API key is set
  * @param apiKey the key that callers must send, at least 8 characters
  * @param apiKeyFile a file with the key, instead of {@code apiKey}
@@ -46,7 +45,6 @@ public record AdminApi(
         allowedOrigins = allowedOrigins.map(List::copyOf);
     }
 
-    /** Whether callers must send a key. */
     public boolean hasKey() {
         return apiKey.isPresent() || apiKeyFile.isPresent();
     }

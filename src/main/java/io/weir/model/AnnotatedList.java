@@ -34,7 +34,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** Each note's key is the default value of its kind, such as {@code CheckOptions.NONE}. */
+    /** The key of a note is that note's default value, such as {@code CheckOptions.NONE}. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -43,10 +43,10 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns the list with the extra value {@code note} attached. For example, {@code of(codes, options,
-     * CheckOptions.NONE)} attaches {@code options}, and {@code note(list, CheckOptions.NONE)} reads them back.
+     * Attaches {@code note} to a list. For example, {@code of(codes, options, CheckOptions.NONE)} attaches {@code
+     * options}, and {@code note(list, CheckOptions.NONE)} reads them back.
      *
-     * @param defaultValue the default for this kind of note, and its key. Notes with other keys are kept
+     * @param defaultValue the note's default, which also serves as its lookup key. Notes with other keys are kept
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && note.equals(defaultValue)) {
@@ -59,7 +59,6 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** Returns a list that has the given elements, and the same attached values as {@code source}. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
         return source instanceof AnnotatedList<T> old
                 ? new AnnotatedList<>(List.copyOf(elements), old.notes)
@@ -71,7 +70,6 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    /** Returns the note whose key is {@code defaultValue}, or that default if the list has no such note. */
     @SuppressWarnings("unchecked") // of() gives each value the same type as its key
     public static <N> N note(List<?> list, N defaultValue) {
         return list instanceof AnnotatedList<?> annotated

@@ -13,10 +13,7 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
 
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
-    /**
-     * The highest allowed routing table number. Weir writes its VIPs into the table as blackhole routes. In the
-     * kernel's own tables, 253 to 255, those routes would drop real traffic.
-     */
+    /** The kernel routes by the tables 253 to 255. There, Weir's blackhole routes for the VIPs would drop traffic. */
     public static final int LAST_TABLE = 252;
 
     public Bgp {

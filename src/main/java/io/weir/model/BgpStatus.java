@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node's BGP sessions, and the routes that the node announces. There are routes to its VIPs ({@code vips}) and routes
- * to its source NAT addresses ({@link #sources}).
+ * A node's BGP sessions, and the routes that the node announces for its VIPs and source NAT addresses.
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
@@ -38,11 +37,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return List.of(vips, sources(), sessions, trouble);
     }
 
-    /**
-     * A VIP of this node.
-     *
-     * @param withheld the reason why the VIP is not announced; empty if it is announced
-     */
+    /** @param withheld the reason why the VIP is not announced; empty if it is announced */
     public record Vip(IpAddress address, Optional<String> withheld) {
 
         public boolean isAnnounced() {
@@ -62,7 +57,6 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
             return withheld.isEmpty();
         }
 
-        /** Returns the error message to show if this prefix has not been announced to any router. */
         public String notExported() {
             return "BIRD does not announce the source prefix " + prefix
                     + ": its file must export it to the targets' router, as 'weir setup --bgp' writes it";
@@ -93,12 +87,10 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         }
     }
 
-    /** Whether the VIP was announced to at least one router. */
     public boolean isExported(Vip vip) {
         return sessions.stream().anyMatch(session -> session.exports(Cidr.of(vip.address())));
     }
 
-    /** Whether the prefix of the source NAT addresses was announced to at least one router. */
     public boolean isExported(Source source) {
         return sessions.stream().anyMatch(session -> session.exports(source.prefix()));
     }
@@ -119,7 +111,6 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return List.copyOf(outages);
     }
 
-    /** Describes the first route that no router receives, although all sessions are established. */
     private Optional<String> unexported() {
         if (!sessions.stream().allMatch(Session::established)) {
             return Optional.empty();

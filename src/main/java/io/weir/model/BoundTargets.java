@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports link-local targets that differ only in their interface, and those whose replies Weir would miss. If
-     * {@code :reply-interfaces} is set, a target's interface must be in that list, or be the interface of a listener.
+     * Weir sees replies only on the interfaces that it is attached to. So if {@code :reply-interfaces} is set, a
+     * link-local target must be on one of those interfaces, or on a listener's interface.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

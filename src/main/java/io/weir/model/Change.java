@@ -9,14 +9,12 @@ import java.util.function.UnaryOperator;
  * @param path the value's path, with list elements by name: {@code proxies[web].default-target[10.0.0.1:80].weight}
  * @param before the old value in the file's notation; empty if it was added
  * @param after the new value in the file's notation; empty if it was removed
- * @param needsRestart whether the change takes effect only after a restart
  */
 public record Change(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
 
     private static final int MAX_LENGTH = 100;
     private static final int MAX_DETAILED_LENGTH = 2000;
 
-    /** Formats the change as one line, {@code PATH: OLD -> NEW}, with long values truncated. */
     public String line() {
         return lineWith(Change::shortened);
     }

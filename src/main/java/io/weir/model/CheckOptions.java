@@ -46,7 +46,6 @@ public record CheckOptions(
         REPLICA
     }
 
-    /** One step of a check: an optional payload to send, then an optional payload to wait for in the response. */
     public record Step(Optional<Payload> send, Optional<Payload> expect) {}
 
     /** The bytes that a health check sends, or the pattern that it expects in the response. */

@@ -5,7 +5,6 @@ import java.time.Duration;
 /**
  * The settings of a circuit breaker, which stops sending connections to a target after too many errors.
  *
- * @param enabled whether errors open the circuit
  * @param errorThreshold the minimum number of errors in the window before the circuit can open
  * @param errorRateThreshold the error rate at which the circuit opens, above 0 and up to 1
  * @param halfOpenRequests how many new connections a half-open circuit lets through

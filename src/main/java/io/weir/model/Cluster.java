@@ -14,7 +14,6 @@ import java.util.OptionalInt;
  * @param bindPort the TCP port on which the node accepts peers
  * @param advertiseAddress the address that peers connect to, if it is not the bind address
  * @param seeds the peers to connect to first
- * @param sync which state the nodes share
  * @param keyringFile the file with the AES keys; the first key encrypts, and all keys can decrypt
  * @param insecure whether the node may run without a keyring on a non-loopback address
  * @param requireForwardSecrecy whether to refuse peers whose version lacks forward secrecy; needs a keyring
@@ -61,7 +60,6 @@ public record Cluster(
                 false);
     }
 
-    /** A peer's address or host name, and its port. */
     public record Seed(String host, int port) {
 
         /** {@code host:port}, with brackets around an IPv6 address. */
@@ -72,8 +70,6 @@ public record Cluster(
     }
 
     /**
-     * The settings of gossip.
-     *
      * @param interval the time between two gossip rounds
      * @param fanout how many peers are contacted in each round
      * @param pushPull the time between two full state exchanges with a peer

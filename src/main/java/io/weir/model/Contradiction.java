@@ -35,7 +35,6 @@ public sealed interface Contradiction {
     /** A group has no target in the address family of its clients. */
     record FamilyUnserved(int proxy, GroupPlace group, Family clients) implements Contradiction {}
 
-    /** A link-local target that cannot be used. */
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
@@ -70,7 +69,6 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target has no port, but needs one. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {
@@ -101,7 +99,6 @@ public sealed interface Contradiction {
         record OfSniRoute(int route) implements GroupPlace {}
     }
 
-    /** A listener: a VIP or an interface, with ports and protocol. */
     record Listener(Place place, PortRange ports, Protocol protocol) {
 
         public Listener(Place place, int port, Protocol protocol) {

@@ -7,7 +7,6 @@ import java.util.Optional;
 /**
  * The settings of a node's features, such as health checks, load balancing, the admin API and clustering.
  *
- * @param rateLimits the rate limits for new connections
  * @param dnsCache the file that stores resolved addresses for the next start
  * @param circuitBreaker the circuit breaker for proxies that do not define their own
  * @param vrrpNotifyFifo the FIFO to which keepalived writes this node's VRRP state changes
@@ -26,9 +25,6 @@ public record ControlPlane(
         Optional<Path> vrrpNotifyFifo) {
 
     /**
-     * The settings of health checks.
-     *
-     * @param enabled whether targets are checked at all
      * @param defaults the values for any check settings that a target does not specify
      * @param recoveryStep the duration of each slow-start step (25, 50 and 75 % of the weight) after a target recovers
      */
@@ -51,7 +47,6 @@ public record ControlPlane(
     /**
      * The settings of target selection.
      *
-     * @param algorithm how a target is chosen
      * @param weighted whether least-connections takes the configured weights into account
      * @param updateInterval unused, because the data path compares live connection counts
      */

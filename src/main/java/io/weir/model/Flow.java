@@ -26,7 +26,6 @@ public record Flow(
         Optional<Splice> splice,
         Optional<String> sniRoute) {
 
-    /** Creates a flow that was not routed by TLS server name (SNI). */
     public Flow(
             Peer client,
             Peer vip,

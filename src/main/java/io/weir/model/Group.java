@@ -12,10 +12,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /**
-     * In a group of at most this many targets, users often mean the weights as percentages. Weights need not sum to
-     * 100, but Weir prints a note if the sum in such a group narrowly misses 100.
-     */
+    /** In groups up to this size, users often mean weights as percentages. Weir notes a sum that just misses 100. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -25,7 +22,7 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** Creates a group with per-target options. The options are attached to the list as an {@link AnnotatedList}. */
+    /** Creates a group with per-target options. */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
         this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }

@@ -25,7 +25,6 @@ public final class Hashes {
         return sha256().digest(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns a short hash of a text: the first 16 hexadecimal digits of its SHA-256. */
     public static String fingerprint(Stream<String> parts) {
         MessageDigest digest = sha256();
         parts.forEach(part -> digest.update(part.getBytes(StandardCharsets.UTF_8)));

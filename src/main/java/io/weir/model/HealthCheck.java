@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
  * The settings of a health check.
  *
  * @param path the path of the HTTP request
- * @param interval the time between two checks
  * @param timeout the time limit of one check; it may exceed the interval, and the checks of a target never overlap
  * @param healthyThreshold how many successes in a row make the target healthy
  * @param unhealthyThreshold how many failures in a row make the target unhealthy
@@ -46,7 +45,6 @@ public record HealthCheck(
         COMMAND
     }
 
-    // The allowed ranges for health check settings.
     public static final long MIN_INTERVAL_MS = 1000;
     public static final long MAX_INTERVAL_MS = 300_000;
     public static final long MIN_TIMEOUT_MS = 100;
@@ -69,7 +67,6 @@ public record HealthCheck(
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 
-    /** Returns the data that the health check sends, and the response that it expects. */
     public CheckOptions options() {
         return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
     }
@@ -91,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. If {@code codes} is a plain list, the copy keeps this check's
-     * {@link #options()}. If it is an {@link AnnotatedList}, the copy uses the options that this list carries.
+     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
+     * codes} is an {@link AnnotatedList}, which carries its own options.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -122,7 +119,6 @@ public record HealthCheck(
                 + proxyProtocol().map(sends -> "\nproxy-protocol " + sends).orElse("");
     }
 
-    /** Returns the values for equals and hashCode, including the options, which are not a record component. */
     private List<Object> values() {
         return List.of(
                 type,

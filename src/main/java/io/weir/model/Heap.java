@@ -15,7 +15,6 @@ public final class Heap {
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 
-    /** A suffix for error messages that states the heap limit and how to raise it. */
     public static final String ADVICE = "the heap is limited to " + (LIMIT >> 20)
             + " MiB: give the host or the service more memory, or set -Xmx in JAVA_TOOL_OPTIONS";
 

@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The extra bytes for a target's own health check, which a reload converts to text with all default values. */
+    /** The extra bytes if a target defines its own health check. A reload holds each such check as text. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -47,7 +47,6 @@ public final class HeapNeed {
 
         public static final AddressRoom UNLIMITED = new AddressRoom(Long.MAX_VALUE, Map.of());
 
-        /** Computes how much of a heap of {@code limit} bytes a configuration leaves for resolved addresses. */
         public static AddressRoom of(Desired desired, long limit) {
             Map<String, Long> each = new HashMap<>();
             for (Proxy proxy : desired.proxies()) {
@@ -60,12 +59,10 @@ public final class HeapNeed {
                     : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
         }
 
-        /** Returns the additional heap bytes that a host name needs if it resolves to this many addresses. */
         public long need(String host, int addresses) {
             return Math.max(0, addresses - 1) * each.getOrDefault(host, 0L);
         }
 
-        /** Returns the error message for resolved addresses that need more heap than is available. */
         public String shortage(long need) {
             return "the addresses of the targets' names need about " + Math.ceilDiv(need - bytes, 1 << 20)
                     + " MiB more of heap, and " + Heap.ADVICE;
@@ -119,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap bytes for serializing a check: a base cost, 10 per path character and 40 per HTTP status. */
+    /** The factors are 10 bytes per character of the path, and 40 bytes per HTTP status. */
     private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

@@ -7,10 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} implements
- * the rules of 2003, which turn faß.de into the different domain fass.de. ICU implements the current rules, but would
- * double the size of Weir's dependencies. A client that follows the rules of 2003 sends fass.de, so it needs an SNI
- * route of its own.
+ * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} is not used,
+ * because its rules of 2003 turn faß.de into the different domain fass.de. ICU has the current rules, but would double
+ * the size of Weir's dependencies.
  */
 final class Idna {
 
@@ -21,7 +20,6 @@ final class Idna {
 
     private Idna() {}
 
-    /** Case-folds and normalizes a name, removes ignored characters, and replaces ideographic full stops with dots. */
     static String mapped(String name) {
         String folded = IGNORED.matcher(name)
                 .replaceAll("")

@@ -97,7 +97,6 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return family == Family.V4 ? (low >>> 24) == 127 : high == 0 && low == 1;
     }
 
-    /** Whether the address is 0.0.0.0 or "::". */
     public boolean isUnspecified() {
         return high == 0 && low == 0;
     }
@@ -116,15 +115,11 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return family == Family.V4 ? toString() : "[" + this + "]";
     }
 
-    /** Formats the address with a port: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
     String withPort(int port) {
         return family == Family.V4 && port >= 0 ? dottedQuad(port) : beforePort() + ":" + port;
     }
 
-    /**
-     * Formats an IPv4 address, and the port unless it is negative. Building the text backwards in an array is several
-     * times faster than string concatenation, until the JVM's optimizing compiler (C2) has compiled the code.
-     */
+    /** Omits a negative port. Uses an array, because concatenation is several times slower without the C2 compiler. */
     private String dottedQuad(int port) {
         byte[] text = new byte["255.255.255.255:2147483647 ".length()];
         int start = port < 0 ? text.length : prepend(text, text.length, ':', port);
@@ -214,7 +209,6 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return new IllegalArgumentException("'" + text + "' is no IP address");
     }
 
-    /** Formats IPv6 as in RFC 5952: lower case, no leading zeros, "::" for the longest run of 2+ zero groups. */
     private String ipv6Notation() {
         int[] groups = new int[8];
         int start = -1;

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 /** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
 
-    /** The largest file that {@link #read} accepts. The limit leaves ample room even for a TLS certificate chain. */
     private static final int MAX_BYTES = 1 << 20;
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
@@ -25,15 +24,13 @@ public final class KeyFile {
         return text(SavedText.decodeOrLatin1(file));
     }
 
-    /** Removes byte-order marks and surrounding blanks from a key that is given as a string. */
     public static String text(String key) {
         return key.replace("\ufeff", "").replace('\u00a0', ' ').strip();
     }
 
     /**
-     * Returns a key file's name for error messages. A user may have entered the secret key itself in place of the name.
-     * So the name is shown only if it has an extension, or if the file or its directory exists. Otherwise this method
-     * returns a placeholder.
+     * Returns a key file's name for error messages. Hides a name that does not look like a path, because the user may
+     * have entered the secret key itself by mistake.
      */
     public static String name(Path file) {
         Path folder = file.getParent();
@@ -43,7 +40,6 @@ public final class KeyFile {
         return isName ? file.toString() : "(its name is not shown: it could be the key itself)";
     }
 
-    /** Returns the reason why a file cannot be read. The caller adds the file's name. */
     public static String reason(Exception failed) {
         return switch (failed) {
             case NoSuchFileException _ -> "it does not exist";

@@ -55,7 +55,6 @@ public record Listen(
         return AnnotatedList.note(interfaces, Hidden.NONE);
     }
 
-    /** Returns all VIPs, both IPv4 and IPv6. */
     public List<IpAddress> addresses() {
         List<IpAddress> further = hidden().furtherAddresses();
         return further.isEmpty()

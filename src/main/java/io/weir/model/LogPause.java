@@ -13,16 +13,12 @@ public final class LogPause {
     private long last;
     private long suppressed;
 
-    /** Allows one message per {@code pause}, as measured by the nanosecond clock {@code nanos}. */
     public LogPause(Duration pause, LongSupplier nanos) {
         this.pause = pause.toNanos();
         this.nanos = nanos;
     }
 
-    /**
-     * Calls {@code writer} unless the rate limit is exceeded. The writer receives a suffix for its message, which
-     * states how many messages were suppressed.
-     */
+    /** Passes {@code writer} a suffix for its log message, which states how many messages were suppressed. */
     public synchronized void write(Consumer<String> writer) {
         long now = nanos.getAsLong();
         if (!isFirst && now - last < pause) {

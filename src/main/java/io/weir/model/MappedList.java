@@ -21,8 +21,8 @@ public final class MappedList<S, T> extends AbstractList<T> {
     }
 
     /**
-     * Whether both lists compute their element at this index from equal sources, with the same instance of {@code
-     * view}. This computes no element, so a comparison can skip unchanged ones. False means that they may differ.
+     * Compares the elements of two lists at one index, without computing the elements. True means that they are equal.
+     * False means that they may differ.
      */
     public static boolean haveSameItem(List<?> one, List<?> other, int index) {
         return one instanceof MappedList<?, ?> first

@@ -62,11 +62,9 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         }
     }
 
-    /** Creates a problem that does not affect readiness. */
     public Outage(Kind kind, String subject, String text) {
         this(kind, subject, text, false);
     }
 
-    /** A current problem, and how long it has lasted. */
     public record Ongoing(Outage outage, Duration since) {}
 }

@@ -92,7 +92,7 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /** Limits the total size of allow and deny lists. Proxies that have the same two lists count only once. */
+    /** Proxies that have identical allow and deny lists count only once towards the limit. */
     private Optional<Violation> tooManyPrefixes(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
         if ((pair.getFirst().isEmpty() && pair.getLast().isEmpty()) || !lists.add(pair)) {

@@ -15,13 +15,11 @@ import java.util.stream.Stream;
  * {@link AnnotatedList}). To preserve the options, copy a proxy only through its {@code with} methods.
  *
  * @param name a unique name, 1 to 64 of {@code [A-Za-z0-9._-]}
- * @param listen which connections the proxy accepts
  * @param defaultGroup the targets for clients without a matching route
  * @param sourceRoutes routes by client address; the most specific route wins
  * @param sniRoutes routes by TLS server name; they take precedence over source routes
  * @param sessionPersistence whether the client's address alone chooses the target of the default group
  * @param circuitBreaker the proxy's circuit breaker; empty to use the one in the settings
- * @param whenNoTarget what happens to a connection if no target is available
  */
 public record Proxy(
         String name,
@@ -118,26 +116,22 @@ public record Proxy(
         return AnnotatedList.note(sniRoutes, Map.of());
     }
 
-    /** The proxy's algorithm, or the default from the settings. */
     public ControlPlane.Algorithm algorithm(Settings settings) {
         return option(ProxyOption.ALGORITHM)
                 .orElse(settings.control().loadBalancing().algorithm());
     }
 
-    /** Adds the loopback interface to the given interfaces if {@link ProxyOption#LOCAL_CLIENTS} is set. */
     public List<String> withLoopback(List<String> interfaces) {
         return option(ProxyOption.LOCAL_CLIENTS) && !interfaces.contains("lo")
                 ? Stream.concat(interfaces.stream(), Stream.of("lo")).toList()
                 : interfaces;
     }
 
-    /** Whether the proxy's targets have health checks. */
     public boolean isChecked(Settings settings) {
         return settings.control().health().enabled()
                 || option(ProxyOption.HEALTH_CHECK).isPresent();
     }
 
-    /** Returns the proxy's circuit breaker, falling back to the settings and then to the disabled default. */
     public CircuitBreaker circuitBreaker(Settings settings) {
         return circuitBreaker().or(settings.control()::circuitBreaker).orElse(CircuitBreaker.DEFAULT);
     }
@@ -181,7 +175,7 @@ public record Proxy(
                                 .anyMatch(vip -> !Rules.mayServe(defaultGroup, vip.family())));
     }
 
-    /** Returns the configured source NAT addresses, sorted. If a family has none, Weir chooses an address itself. */
+    /** Returns the configured source NAT addresses, sorted. If IPv4 or IPv6 has none, Weir chooses one itself. */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
         List<IpAddress> listed = option(ProxyOption.SOURCE_ADDRESSES).orElse(common);
@@ -290,7 +284,6 @@ public record Proxy(
                 .formatted(values().toArray());
     }
 
-    /** Returns the values for equals and hashCode, including the options, which are not a record component. */
     private List<Object> values() {
         return Arrays.asList(
                 name,

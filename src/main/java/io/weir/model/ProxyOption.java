@@ -36,7 +36,6 @@ public final class ProxyOption<T> {
      */
     public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false);
 
-    /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
     /** In {@link Mode#NAT}, whether to apply source NAT to clients that are on the same network as the target. */
@@ -67,7 +66,6 @@ public final class ProxyOption<T> {
     /** The targets' UDP port for {@link Encapsulation#GUE}. */
     public static final ProxyOption<Integer> GUE_PORT = new ProxyOption<>("guePort", 6080, Endpoint::requirePort);
 
-    /** The condition under which BGP announces the VIP. */
     public static final ProxyOption<Announce> ANNOUNCE = new ProxyOption<>("announce", Announce.ALWAYS);
 
     /** The load-balancing algorithm. If empty, the algorithm from the node's settings is used. */

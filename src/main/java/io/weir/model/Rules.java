@@ -107,10 +107,7 @@ public final class Rules {
         sniRoutes(proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
-    /**
-     * Reports conflicting listeners, once for each pair of proxies. A listener on one port may overlap another
-     * listener's port range. That is no conflict, because the listener on one port takes precedence.
-     */
+    /** A listener on a single port may lie within another listener's port range. The single port takes precedence. */
     private void listeners(Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
         List<Place> places = listen.address().isPresent()
@@ -187,7 +184,6 @@ public final class Rules {
         }
     }
 
-    /** Checks one target group, which needs a target for each address family in {@code clients}. */
     private void group(GroupPlace place, Group group, List<Family> clients) {
         if (group.targets().size() > 1 && hasDuplicates(group)) {
             found.accept(new Contradiction.TargetTwice(index, place));
@@ -206,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether two targets have the same {@link Destination#text}. Without host names, no text needs to be built. */
+    /** Compares texts only if the group has host names, because building the texts is slow. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -232,10 +228,7 @@ public final class Rules {
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
     }
 
-    /**
-     * Reports each target that cannot be checked, because neither the target nor its health check specifies a port.
-     * Only proxies that listen on several ports are examined, because only their targets may omit the port.
-     */
+    /** Reports each target for which neither the target nor its health check specifies a port. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

@@ -33,12 +33,10 @@ public final class SavedText {
         }
     }
 
-    /** Like {@link #decode}, but replaces invalid characters instead of failing. */
     public static String decodeLeniently(byte[] bytes) {
         return decodeOr(StandardCharsets.UTF_8, bytes);
     }
 
-    /** Decodes the bytes, and removes the byte-order mark. */
     public static String decode(byte[] bytes) throws NoTextException {
         String text = new String(bytes, charset(bytes));
         if (text.indexOf(REPLACEMENT) >= 0) { // either the bytes are invalid, or the text really has this character

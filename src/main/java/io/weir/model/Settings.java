@@ -11,7 +11,6 @@ import java.util.function.Consumer;
  * The settings of a node.
  *
  * @param statsEnabled whether the data path reports connections and counts their traffic
- * @param timeouts the idle timeouts of flows
  * @param maxConnections the capacity of the flow table, in connections
  * @param xdpMode how the BPF programs are attached to interfaces
  * @param replyInterfaces the interfaces on which the targets' replies arrive; empty to use the routing table
@@ -43,7 +42,6 @@ public record Settings(
         public static final Guards NONE = new Guards(false, Optional.empty());
     }
 
-    /** Creates settings with all {@link Guards} off. */
     public Settings(
             boolean statsEnabled,
             Timeouts timeouts,
@@ -87,7 +85,6 @@ public record Settings(
         DETACH
     }
 
-    /** Whether the data path keeps statistics, either because they are enabled or because the access log needs them. */
     public boolean keepsStatistics() {
         return statsEnabled || control.accessLog().enabled();
     }
@@ -167,11 +164,7 @@ public record Settings(
         return hidden().sourceAddresses();
     }
 
-    /**
-     * Returns a copy with new default source NAT addresses.
-     *
-     * @throws IllegalArgumentException if an address is unusable or listed twice, or if there are too many
-     */
+    /** @throws IllegalArgumentException if an address is unusable or listed twice, or if there are too many */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
         return changed(copy -> copy.sourceAddresses = List.copyOf(addresses));
@@ -179,17 +172,13 @@ public record Settings(
 
     /**
      * Returns the prefixes that contain the source NAT addresses of all nodes. Every node announces these prefixes by
-     * BGP. So if node A fails, replies that targets send to A's source NAT addresses reach another node.
+     * BGP, so that replies to a failed node's address reach another node.
      */
     public List<Cidr> sourceNetworks() {
         return hidden().sourceNetworks();
     }
 
-    /**
-     * Returns a copy with new source networks.
-     *
-     * @throws IllegalArgumentException if a prefix is unroutable, too large, a single address, or listed twice
-     */
+    /** @throws IllegalArgumentException if a prefix is unroutable, too large, a single address, or listed twice */
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);
         return changed(copy -> copy.sourceNetworks = List.copyOf(networks));
@@ -290,7 +279,6 @@ public record Settings(
         return values().hashCode();
     }
 
-    /** Returns the values for equals and hashCode, including the fields that are not record components. */
     private List<Object> values() {
         return List.of(
                 statsEnabled,

@@ -14,7 +14,7 @@ public record SniRoute(String hostname, Group group, boolean sessionPersistence)
      */
     public static final int MAX_ROUTES = 16_384;
 
-    /** Normalizes the host name. Throws {@link IllegalArgumentException} if it is not a valid TLS server name. */
+    /** @throws IllegalArgumentException if the host name is not a valid TLS server name */
     public SniRoute {
         hostname = normalised(hostname);
     }

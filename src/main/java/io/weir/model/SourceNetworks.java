@@ -9,7 +9,7 @@ import java.util.Set;
 /** Validates {@link Settings#sourceNetworks}, the prefixes that nodes announce by BGP for source NAT addresses. */
 public final class SourceNetworks {
 
-    /** The minimum prefix length. A shorter prefix is probably a typo, and announcing it would hijack traffic. */
+    /** A shorter prefix is probably a typo, and announcing it would hijack traffic. */
     private static final int SHORTEST_V4 = 16;
 
     private static final int SHORTEST_V6 = 48;

@@ -15,9 +15,8 @@ public final class Spelling {
     private Spelling() {}
 
     /**
-     * Returns the candidate that is most similar to {@code word}. Candidates are preferred if they contain the word
-     * ("timeout" finds "timeout-ms") or only reorder its parts ("ms-timeout" finds "timeout-ms"). Ties are broken by
-     * the smallest edit distance, and then by list order.
+     * Returns the candidate that is most similar to {@code word}. Prefers a candidate that contains the word or
+     * reorders its parts: both "timeout" and "ms-timeout" find "timeout-ms".
      */
     public static String nearest(String word, Collection<String> candidates) {
         String compared = word.substring(0, Math.min(word.length(), MAX_COMPARED));
@@ -34,7 +33,7 @@ public final class Spelling {
                 .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
     }
 
-    /** Splits at hyphens and unifies synonyms, so "error-threshold-pct" has the parts of "error-rate-threshold". */
+    /** Unifies synonyms, so that "error-threshold-pct" matches "error-rate-threshold". */
     private static Set<String> parts(String word) {
         return Arrays.stream(word.split("-"))
                 .map(part -> switch (part) {

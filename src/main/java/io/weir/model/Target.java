@@ -5,7 +5,6 @@ import java.util.Optional;
 /**
  * A target of a group, as configured.
  *
- * @param destination the address or host name, with the port
  * @param weight the share of new connections, relative to the other targets; 0 for none
  * @param healthCheck the target's own check; empty for the defaults
  */

@@ -13,10 +13,7 @@ public record TargetName(String text) {
     private static final String NAME_AND_PORT =
             "(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?";
 
-    /**
-     * Parses the text. A bare IP address is normalized. Returns empty if the text is invalid. Also returns empty for an
-     * IP address with a port; use {@link #address} for that.
-     */
+    /** Returns empty for invalid text, and for an IP address with a port, which {@link #address} parses. */
     public static Optional<TargetName> of(String text) {
         return IpAddress.tryParse(text.replaceFirst(BRACKETED, "$1"))
                 .map(IpAddress::toString)

@@ -74,7 +74,6 @@ public record TargetSource(Kind kind, String location) {
         return proxy.names().anyMatch(name -> of(name).isPresent());
     }
 
-    /** Finds the entries of {@code targets} that are file sources, and returns the files' paths as configured. */
     public static Stream<String> files(Stream<Target> targets) {
         return targets.flatMap(target -> of(target.destination()).stream())
                 .filter(source -> source.kind == Kind.FILE)
@@ -84,8 +83,7 @@ public record TargetSource(Kind kind, String location) {
     /**
      * Encodes this source as a destination, so that a {@link Group} can list the source like a single target.
      *
-     * @param refresh the interval between DNS lookups. It applies to SRV records and to any host names that the source
-     *     lists
+     * @param refresh the interval between DNS lookups, both of SRV records and of the host names in the source
      */
     public Destination.Named destination(Duration refresh) {
         return new Destination.Named(text(), 0, refresh);

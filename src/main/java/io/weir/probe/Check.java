@@ -8,13 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * One type of health check. To add a type, add a constant to {@link HealthCheck.Type}, implement this interface, and
- * add a case to {@link #of}. The compiler reports each switch that lacks the new constant.
- */
+/** One type of health check. A new type needs a constant in {@link HealthCheck.Type} and a case in {@link #of}. */
 interface Check {
 
-    /** The result of a check that was cancelled because the node is stopping. */
     CheckResult CANCELLED = new CheckResult.NotMade("health checks have been stopped");
 
     /** @throws IOException if the target does not answer, or answers incorrectly */

@@ -80,7 +80,6 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects to the target. Depending on {@code probe}, goes through the VIP, sends a PROXY header or uses TLS. */
     Socket stream() throws IOException {
         ClientPath path = probe.clientPath();
         if (path.detour().orElse(null) instanceof ClientPath.Detour(var listen, var directReturn)) {
@@ -161,7 +160,6 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Failed(error, elapsed(), message);
     }
 
-    /** Returns a passing result if the database has the wanted role (primary or replica), and otherwise a failure. */
     CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
         boolean hasRole = isPrimary == (wanted == CheckOptions.Role.PRIMARY);
@@ -186,7 +184,6 @@ final class CheckConnection implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Converts an exception into a check result, which is a timeout if the check's deadline closed the socket. */
     CheckResult failureResult(IOException failure) {
         if (abandoned) {
             return Check.CANCELLED;

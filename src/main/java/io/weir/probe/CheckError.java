@@ -10,7 +10,6 @@ public enum CheckError {
     CONNECTION_RESET,
     /** The connection was established, but closed normally before the response. */
     CONNECTION_CLOSED,
-    /** The target sent no complete response within the check's timeout. */
     TIMEOUT,
     /** "No route to host": a route exists, but the router or the target does not answer, for example to ARP. */
     NO_ROUTE,
@@ -26,7 +25,6 @@ public enum CheckError {
     TLS_FAILED,
     /** The certificate is untrusted, expired or for another name. Occurs only with {@code :verify-tls}. */
     BAD_CERTIFICATE,
-    /** Any other I/O error. */
     FAILED;
 
     /** Whether this host has no route or link to the target. Such a failure says nothing about the target itself. */

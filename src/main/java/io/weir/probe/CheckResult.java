@@ -10,7 +10,7 @@ public sealed interface CheckResult {
     /** {@code latency} is the time from the first packet until the connection or the HTTP header was complete. */
     record Passed(Duration latency, String message) implements CheckResult {}
 
-    /** The target failed the check. {@code latency} is the time until the failure was detected. */
+    /** {@code latency} is the time until the failure was detected. */
     record Failed(CheckError error, Duration latency, String message) implements CheckResult {}
 
     /**

@@ -17,8 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file with the last known addresses of host names, so that a node can start while DNS is down. Each line has a name
- * and its addresses, separated by spaces. The file is replaced as a whole, and damaged lines are skipped. It keeps at
- * most 4,096 names with 256 addresses each.
+ * and its addresses, separated by spaces.
  */
 final class DnsCacheFile {
 
@@ -33,7 +32,6 @@ final class DnsCacheFile {
         this.file = new LineFile(file, OwnFiles.FOR_ALL, MAX_BYTES);
     }
 
-    /** Reads the addresses by name. If the file is unreadable, logs a warning and returns an empty map. */
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
@@ -69,7 +67,6 @@ final class DnsCacheFile {
         }
     }
 
-    /** Replaces the file's content. Names without addresses are omitted. */
     void write(SortedMap<String, List<IpAddress>> names) {
         List<String> lines = names.entrySet().stream()
                 .filter(name -> !name.getValue().isEmpty())

@@ -44,9 +44,8 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 import org.xbill.DNS.lookup.ServerFailedException;
 
 /**
- * Resolves names using the hosts file, then the servers and search list of {@code resolv.conf}. It replaces the JDK's
- * resolver, which caches answers and has no timeout. This resolver queries the servers every time, for A and AAAA
- * records in parallel, with a timeout. A change of {@code resolv.conf} applies to the next lookup.
+ * Resolves names using the hosts file and {@code resolv.conf}, whose changes apply to the next lookup. The JDK's
+ * resolver is not used, because it caches answers and has no timeout.
  */
 public final class DnsResolver implements NameResolver {
 
@@ -131,7 +130,7 @@ public final class DnsResolver implements NameResolver {
                 .build();
     }
 
-    /** Creates the resolver for one DNS server. The resolver repeats a query over TCP if the answer is truncated. */
+    /** SimpleResolver repeats a query over TCP by itself if the answer is truncated. */
     private static Resolver server(InetSocketAddress address) {
         SimpleResolver server = new SimpleResolver(address);
         server.setTimeout(SERVER_TIMEOUT);
@@ -139,9 +138,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Looks up SRV records. If the UDP answer is large, repeats the query over TCP, even if the answer is not marked as
-     * truncated. This is needed for Consul, which by default silently omits the records that do not fit. Each of its
-     * UDP answers would list different targets.
+     * Repeats the query over TCP whenever the UDP answer is large. By default, Consul omits the records that do not fit
+     * into a datagram, but does not mark the answer as truncated.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {

@@ -40,8 +40,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Changes a failed check's error to NETWORK_UNREACHABLE if this host has no route or link to the destination. The
-     * socket's error is not enough, because a local link without carrier causes the same timeout as a dead target.
+     * Detects that this host has no route or link to the destination. The check's own error does not show this, because
+     * a local link without carrier causes the same timeout as a dead target.
      */
     static CheckResult withRoutingError(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {

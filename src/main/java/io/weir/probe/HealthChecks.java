@@ -72,10 +72,7 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /**
-     * Adds a hint to a failed check in direct server return mode, where checks are addressed to the VIP. If the target
-     * answers at its real address, the hint says that the target may lack the VIP.
-     */
+    /** In direct server return, checks go to the VIP. A target that answers only at its own address lacks the VIP. */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();
         if (detour.isPresent()
@@ -86,7 +83,7 @@ public final class HealthChecks implements AutoCloseable {
         return result;
     }
 
-    /** Starts the check's timeout. TLS is initialized first, so that its setup time does not use up the timeout. */
+    /** Initializes TLS before the check's timeout starts, because the first initialization is slow. */
     private CheckConnection begin(Probe probe) {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());

@@ -16,14 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * The hosts file, parsed as the C library does (hosts(5)): a line has an address, a name and aliases, and {@code #}
- * begins a comment. Names are case-insensitive. A name that appears on several lines has all of their addresses. A
- * change to the file takes effect at the next lookup.
- */
+/** Reads the hosts file as the C library does (hosts(5)). A change to the file takes effect at the next lookup. */
 final class HostsFile {
 
-    /** A file this young is not cached, because a second change might not update the file's timestamp. */
+    /** A more recently changed file is not cached, because a second change might leave its timestamp the same. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;
@@ -39,7 +35,6 @@ final class HostsFile {
     /** Identifies one version of the file. {@code key} (device and inode) changes when the file is replaced. */
     record Version(Instant modified, long bytes, String key) {}
 
-    /** Returns the addresses of a name; empty if the hosts file does not list the name. */
     synchronized List<IpAddress> addresses(String host) {
         Optional<Version> present = version();
         Instant settled = Instant.now().minus(UNSETTLED);
@@ -51,7 +46,6 @@ final class HostsFile {
         return names.computeIfAbsent(key(host), this::find);
     }
 
-    /** Returns the current version of the hosts file; empty if the file does not exist. */
     Optional<Version> version() {
         try {
             BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);

@@ -77,7 +77,6 @@ record MysqlCheck() implements Check {
         return result;
     }
 
-    /** Waits for the greeting, and logs in with an empty password. Returns the server's last packet. */
     static String logIn(SendExpect dialogue, String user) throws IOException {
         String answer = receive(dialogue);
         if (answer.charAt(0) != GREETING) {

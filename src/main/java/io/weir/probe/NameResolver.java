@@ -17,10 +17,7 @@ public interface NameResolver {
         return CompletableFuture.completedFuture(new ServiceAnswer.Failed("this resolver has no SRV records"));
     }
 
-    /**
-     * Returns a value that changes whenever /etc/hosts changes. The caller polls this value, and after a change
-     * resolves its names without waiting for their refresh interval. Never blocks for long.
-     */
+    /** Returns a value that changes whenever /etc/hosts changes. Callers poll it, so it must not block for long. */
     default Object localVersion() {
         return "";
     }
@@ -52,7 +49,6 @@ public interface NameResolver {
         }
     }
 
-    /** Splits addresses into usable and refused ones. {@code error} is the error text if none is usable. */
     static Result of(List<IpAddress> addresses, String error) {
         List<IpAddress> usable = new ArrayList<>();
         List<String> refused = new ArrayList<>();

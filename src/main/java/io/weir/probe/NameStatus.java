@@ -49,7 +49,6 @@ public record NameStatus(
         this(host, addresses, lastSuccess, consecutiveFailures, lastError, List.of());
     }
 
-    /** Whether the name has no address, neither from a lookup nor from the cache file. */
     public boolean isUnresolved() {
         return addresses.isEmpty();
     }

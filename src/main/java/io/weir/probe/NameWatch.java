@@ -100,10 +100,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /**
-     * Estimates the heap use of a name's addresses. Addresses that the name no longer resolves to are remembered too.
-     * Each of those counts as 1/4 of an address, because it has no health checks or metrics.
-     */
+    /** An address that is no longer in use counts as a quarter, because it has no health checks or metrics. */
     private long heapUse(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -210,7 +207,7 @@ public final class NameWatch implements AutoCloseable {
         return entry.status;
     }
 
-    /** Computes a name's new status. If the lookup failed for one address family, that family keeps its addresses. */
+    /** If the lookup failed for only one address family, that family keeps its old addresses. */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         if (answer.addresses().isEmpty()) {

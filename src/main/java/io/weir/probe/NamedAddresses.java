@@ -54,7 +54,6 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
         return new NamedAddresses(next, nextUsed);
     }
 
-    /** Returns the addresses that recent DNS answers contained, but that are no longer in use. */
     List<IpAddress> former() {
         Set<IpAddress> former = new TreeSet<>(missed.keySet());
         used.forEach(former::remove);

@@ -73,7 +73,6 @@ record PostgresCheck() implements Check {
         }
     }
 
-    /** Returns a field of an ErrorResponse message, or "" if the field is missing. */
     private static String field(String error, char code) {
         return Stream.of(error.substring(1).split("\0", -1))
                 .filter(field -> field.indexOf(code) == 0)

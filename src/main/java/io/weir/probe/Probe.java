@@ -42,24 +42,21 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this health check that reaches the target in the same way as the given proxy's clients do; see
-     * {@link #clientPath}. If the proxy sends a PROXY protocol header, the check sends one too. If the proxy uses
-     * direct server return, the check connects to the VIP.
+     * Returns a copy that reaches the target as the proxy's clients do: with a PROXY protocol header if the proxy sends
+     * one, and through the VIP in direct server return.
      *
-     * <p>This applies only if the check uses a port that the proxy forwards to. A check on any other port probably
-     * tests a different service, so it makes a plain connection to the target's address.
+     * <p>A check on a port that the proxy does not forward to probably tests a different service. Such a check still
+     * makes a plain connection to the target's address.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns a copy that uses this host name, unless the check already has one. */
     public Probe orName(String host) {
         return name.isPresent() ? this : new Probe(target, Optional.of(host.replaceFirst("\\.$", "")), check);
     }
 
-    /** Returns how the check connects: directly, or like the proxy's traffic if {@link #behind} created this probe. */
     ClientPath clientPath() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());
@@ -111,10 +108,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                 .orElse(target);
     }
 
-    /**
-     * Returns the Host header, unchanged if one is configured. The default is the target's name or address, without an
-     * IPv6 zone (RFC 6874). The default includes the port, except for 80 with HTTP and 443 with HTTPS.
-     */
+    /** The default Host header omits the zone of an IPv6 address (RFC 6874). */
     String hostHeader() {
         int usual = check.type() == Type.HTTPS ? 443 : 80;
         return check.host()

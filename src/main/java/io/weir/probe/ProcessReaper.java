@@ -64,7 +64,7 @@ public final class ProcessReaper implements AutoCloseable {
         return closed;
     }
 
-    /** Kills the running programs and all leftover child processes. Does so synchronously, without the batch delay. */
+    /** Kills the running programs and all leftover child processes before it returns. */
     @Override
     public void close() {
         synchronized (this) {

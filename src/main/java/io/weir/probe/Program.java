@@ -42,7 +42,6 @@ public final class Program {
         }
     }
 
-    /** The environment variables that describe a target, in a mutable map. */
     public static Map<String, String> environment(String proxy, Endpoint target) {
         Map<String, String> variables = new HashMap<>();
         variables.put("WEIR_PROXY", proxy);
@@ -59,7 +58,6 @@ public final class Program {
         return run(words, environment, timeout, reaper, () -> false);
     }
 
-    /** Runs a program, and kills it when it times out or when {@code isCancelled} returns true. */
     public static Outcome run(
             List<String> words,
             Map<String, String> environment,

@@ -34,7 +34,6 @@ record RedisCheck() implements Check {
         return connection.hasRole(role.equals("master"), wanted.get());
     }
 
-    /** Returns the first word of the next reply, and throws if that word is not one of the allowed ones. */
     private static String require(SendExpect dialogue, String... allowed) throws IOException {
         MatchResult answer = dialogue.expect(ANSWER);
         if (!List.of(allowed).contains(answer.group(1))) {

@@ -96,11 +96,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /**
-     * Schedules a task's next run, and skips any missed runs. {@code entry.regular} is the time of the run before
-     * jitter is added. Jitter can make a run earlier, but must not move it into the past. So {@code entry.regular}
-     * advances by whole intervals until it is more than the maximum jitter ahead of {@code now}.
-     */
+    /** Schedules a task's next run, and skips missed runs. Also skips a run that jitter could move into the past. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);

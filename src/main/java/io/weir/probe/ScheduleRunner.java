@@ -62,7 +62,6 @@ final class ScheduleRunner<K> implements AutoCloseable {
         });
     }
 
-    /** Starts a task now, unless the task is already running. */
     void beginNow(K key) {
         locked(() -> {
             if (!closed && schedule.begin(key)) {

@@ -45,7 +45,6 @@ final class SendExpect {
     private final BooleanSupplier hasExpired;
     private final StringBuilder received = new StringBuilder();
 
-    /** @param hasExpired whether the check's time has run out */
     SendExpect(Sender sender, Receiver receiver, BooleanSupplier hasExpired) {
         this.sender = sender;
         this.receiver = receiver;

@@ -22,7 +22,7 @@ record StreamCheck() implements Check {
         return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
     }
 
-    /** Checks only that the target accepts connections. Completes the TCP handshake only to send a PROXY header. */
+    /** Completes the TCP handshake only if a PROXY header must be sent. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.clientPath().header().isEmpty()) {
             connection.halfOpen();

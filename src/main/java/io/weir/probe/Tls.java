@@ -16,13 +16,12 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS for health checks. Certificates are verified, against the JDK's authorities, only with {@code :verify-tls}. */
+/** TLS for health checks. Only with {@code :verify-tls} are certificates verified against the JDK's trust store. */
 final class Tls {
 
     private final Supplier<SSLContext> verifying;
     private @Nullable SSLContext trusting;
 
-    /** @param verifying supplies the TLS context for checks that verify certificates */
     Tls(Supplier<SSLContext> verifying) {
         this.verifying = verifying;
     }
@@ -38,7 +37,6 @@ final class Tls {
         });
     }
 
-    /** Returns a TLS context, which is created on first use. It checks certificates only if {@code verify} is true. */
     synchronized SSLContext context(boolean verify) {
         if (verify) {
             return verifying.get();

@@ -63,7 +63,6 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
         return (mode & OTHERS_WRITE) != 0;
     }
 
-    /** Whether the directory has the search permission for others (o+x). */
     boolean othersEnter() {
         return (mode & OTHERS_ENTER) != 0;
     }
@@ -72,7 +71,6 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
         return othersWrite() || (mode & GROUP_WRITES) != 0 && !trust.hasGroup(group);
     }
 
-    /** The owner's name, or the user id if it has no name. */
     String owner() {
         try {
             return Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();

@@ -10,12 +10,10 @@ import java.util.Optional;
  * What other users (neither the owner nor the group) can do with a file. This is used only for warnings. Paths that
  * must be safe are checked by {@link SafePath} instead.
  *
- * @param isReadable whether other users can read the file
  * @param changeable the path that lets other users change the file: the file itself, or a writable parent directory
  */
 public record FileAccess(boolean isReadable, Optional<Path> changeable) {
 
-    /** The result for a file that others cannot access, or that does not exist. */
     public static final FileAccess NONE = new FileAccess(false, Optional.empty());
 
     public static FileAccess of(Path file) {

@@ -52,7 +52,6 @@ public final class LineFile {
         }
     }
 
-    /** Returns no lines if the file is missing or unreadable. */
     public List<String> lines() {
         return text().lines().toList();
     }
@@ -61,7 +60,7 @@ public final class LineFile {
         OwnFiles.replace(path, OwnFiles.text(lines), permissions);
     }
 
-    /** Returns false if the write fails. Repeated failures are logged once, with their consequence for the operator. */
+    /** Returns false if the write fails. Only the first of consecutive failures is logged. */
     public boolean tryWrite(List<String> lines, String consequence) {
         try {
             write(lines);
@@ -75,12 +74,10 @@ public final class LineFile {
         return !isFailing;
     }
 
-    /** Writes the lines only if they differ from the file's content. A missing file counts as empty. */
     public boolean update(List<String> lines, String consequence) {
         return OwnFiles.text(lines).equals(text()) || tryWrite(lines, consequence);
     }
 
-    /** Removes the file if it exists. A failure is logged. */
     public void remove() {
         try {
             if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {

@@ -27,7 +27,7 @@ public final class LockFile {
     private final Path file;
     private final Path legacy;
 
-    /** The channels are never closed, as closing any descriptor of a file releases the process's locks (fcntl(2)). */
+    /** These channels stay open, because closing any descriptor of a file releases all our locks on that file. */
     private final Map<Path, FileChannel> channels = new HashMap<>();
 
     public LockFile(Path file, Path legacy) {
@@ -63,7 +63,6 @@ public final class LockFile {
         return Optional.of(new Held(lock, shared));
     }
 
-    /** Takes the lock on byte 0, and waits if another process holds it. */
     public Held lock() throws IOException {
         FileChannel legacyFile = channel(legacy); // open before locking, so that a failure leaves nothing locked
         return new Held(channel(file).lock(0, 1, false), legacyFile.lock(0, 1, true));
@@ -85,7 +84,6 @@ public final class LockFile {
         return created.channel();
     }
 
-    /** Returns the id of the process that holds a lock; empty if the lock is free. */
     public Optional<Long> holder(long position) throws IOException {
         Optional<Long> holder = holder(file, position);
         return holder.isPresent() ? holder : holder(legacy, position);
@@ -107,11 +105,11 @@ public final class LockFile {
     }
 
     /**
-     * Finds the process that holds a lock. Each line of /proc/locks ends with the pid, device:inode, first byte and
-     * last byte: {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
+     * Parses lines of /proc/locks, which end with the pid, device:inode, first byte and last byte: {@code 1: POSIX
+     * ADVISORY WRITE 4711 00:1a:123 99 99}.
      *
-     * <p>This method compares the inode number, but not the device. So an attacker could pose as the holder by locking
-     * a file with the same inode number on another file system. To prevent that, untrusted processes are ignored.
+     * <p>The device is not compared, so a lock on another file system can match too. Untrusted processes are ignored,
+     * because they could use such a lock to pose as the holder.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -45,10 +45,7 @@ public final class OwnFiles {
 
     public record Opened(FileChannel channel, Path file) {}
 
-    /**
-     * Opens a file for reading and writing. Creates the file and its directories if necessary. An existing file keeps
-     * its permissions.
-     */
+    /** Creates the file and its directories if necessary. An existing file keeps its permissions. */
     public static Opened open(Path path, String permissions) throws IOException {
         Path file = placeFor(path);
         if (Files.exists(file, NOFOLLOW_LINKS)) {
@@ -74,7 +71,6 @@ public final class OwnFiles {
         return SafePath.resolve(path);
     }
 
-    /** Creates a directory if necessary, and returns its path with symlinks resolved. */
     private static Path directory(Path path) throws IOException {
         Path directory = SafePath.resolve(path);
         if (Files.isDirectory(directory)) {
@@ -219,7 +215,7 @@ public final class OwnFiles {
         }
     }
 
-    /** Creates the parent directory and resolves its symlinks. A symlink in the last component is not followed. */
+    /** A symlink in the last component of the path is not followed. */
     private static Path createParent(Path path) throws IOException {
         Path absolute = path.toAbsolutePath();
         return directory(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
@@ -267,7 +263,7 @@ public final class OwnFiles {
         }
     }
 
-    /** Removes group and world write permission from a directory that this user owns. A umask of 0 grants both. */
+    /** Revokes the write access of untrusted users to a directory, if this user owns the directory. */
     public static void close(Path path) throws IOException {
         revokeWriteAccess(Entry.of(resolveParent(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
@@ -311,13 +307,12 @@ public final class OwnFiles {
         Files.deleteIfExists(resolveParent(path));
     }
 
-    /** Resolves the symlinks in the parent directory of a path, without creating the directory. */
     private static Path resolveParent(Path path) throws IOException {
         Path absolute = path.toAbsolutePath();
         return SafePath.resolve(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
-    /** When running as root, gives a new file to the service's user if that user owns the parent directory. */
+    /** Keeps the files that root creates usable for a Weir service that runs as another user. */
     private static void assignToServiceUser(Path created) throws IOException {
         Path directory = created.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {

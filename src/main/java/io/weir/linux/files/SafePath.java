@@ -30,9 +30,8 @@ public final class SafePath {
     }
 
     /**
-     * Returns the path with symlinks resolved. The file at the end of the path need not exist. Unlike the directories
-     * and symlinks that lead to it, that file may belong to an untrusted user. So a caller that relies on the file's
-     * content must also call {@link #requireOwner}.
+     * Returns the path with symlinks resolved. The file itself may be missing, or belong to an untrusted user. A caller
+     * that relies on the file's content must also call {@link #requireOwner}.
      *
      * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
      */
@@ -81,7 +80,7 @@ public final class SafePath {
         }
     }
 
-    /** Requires a trusted owner for the directory entry, because an owner can change its content or link target. */
+    /** The owner must be trusted, because an owner can change a file's content or a symlink's target. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()

@@ -15,13 +15,10 @@ import java.util.stream.Stream;
  */
 public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
-    /**
-     * The first group id of login users. Lower ids, except {@link #USERS_GROUP}, are system groups and are trusted,
-     * because distributions assign directories to them (on Ubuntu, /var/log belongs to syslog).
-     */
+    /** Groups with a lower id are system groups. They are trusted because they own directories such as /var/log. */
     private static final int FIRST_LOGIN_GROUP = 1000;
 
-    /** The group "users", which on some distributions contains all login users. */
+    /** The group "users" is not trusted, because on some distributions it contains all login users. */
     private static final int USERS_GROUP = 100;
 
     static final Trust OF_THIS_PROCESS = ofThisProcess();
@@ -68,10 +65,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
                 .isPresent();
     }
 
-    /**
-     * Whether the process belongs to a trusted user or to Weir's service user; false if it has exited. A process's name
-     * would prove nothing, because any user can choose it.
-     */
+    /** Checks the owner of a process, because any user can fake a process name. False if the process has exited. */
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

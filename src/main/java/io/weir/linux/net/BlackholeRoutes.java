@@ -35,7 +35,7 @@ public record BlackholeRoutes(int metric) {
         return found;
     }
 
-    /** Adds a route. An existing route is left unchanged, so that the kernel sends no change event. */
+    /** An existing route is left unchanged, so that the kernel sends no change event. */
     public void add(int table, byte[] address, int prefixLength) {
         NetlinkBody route = route(table, address, prefixLength);
         change("adding a route", RoutingTable.RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, route, Errno.EEXIST);

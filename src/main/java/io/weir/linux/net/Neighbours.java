@@ -22,7 +22,6 @@ public final class Neighbours implements AutoCloseable {
     static final int RTM_DELNEIGH = 29;
     private static final int RTM_GETNEIGH = 30;
 
-    /** The size of struct ndmsg. */
     private static final int HEADER = 12;
 
     private static final int NDA_DST = 1;
@@ -57,7 +56,6 @@ public final class Neighbours implements AutoCloseable {
      * @param isManaged whether the kernel keeps the entry resolved by itself
      * @param isFixed whether the kernel never resolves the entry, because it is permanent or the link has no ARP
      * @param isLearned whether a program maintains the entry (NTF_EXT_LEARNED)
-     * @param isUnresolved whether resolution is incomplete or has failed
      * @param confirmed seconds since the MAC address was confirmed; empty unless the entry is reachable
      */
     public record Entry(

@@ -10,7 +10,6 @@ public final class NetfilterChains {
     /** The netlink message type that lists chains. Its upper byte is NFNL_SUBSYS_NFTABLES. */
     private static final int NFT_MSG_GETCHAIN = 10 << 8 | 4;
 
-    /** The size of struct nfgenmsg. */
     private static final int HEADER = 4;
 
     private static final int NFTA_CHAIN_HOOK = 4;

@@ -13,7 +13,7 @@ final class NetlinkBody {
 
     private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
 
-    /** Appends a struct as 4-byte words. Callers pack smaller fields little-endian, as on all supported CPUs. */
+    /** Appends a struct as 4-byte words. The caller packs smaller fields into words in little-endian order. */
     NetlinkBody numbers(int... values) {
         for (int value : values) {
             buffer.putInt(value);
@@ -29,7 +29,6 @@ final class NetlinkBody {
         return put(type, (value + "\0").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Appends an attribute that contains nested attributes or a struct. */
     NetlinkBody put(int type, NetlinkBody inner) {
         return put(type, inner.bytes());
     }

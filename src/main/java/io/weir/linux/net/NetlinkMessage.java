@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A netlink message (linux/netlink.h). Its body follows the header, and has a fixed struct and then attributes. */
+/** A netlink message without its header (linux/netlink.h). The body is a fixed struct followed by attributes. */
 public record NetlinkMessage(int type, ByteBuffer body) {
 
     private static final int HEADER = 16;
@@ -59,14 +59,12 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return type == NLMSG_DONE;
     }
 
-    /** @throws KernelException if this message reports that a request failed */
     void throwIfError(String operation) {
         if (type == NLMSG_ERROR && body.limit() >= 4 && body.getInt(0) < 0) {
             throw new KernelException(operation, body.getInt(0));
         }
     }
 
-    /** Parses the attributes, which start at offset {@code from}, after the message's fixed struct. */
     Attributes attributes(int from) {
         return Attributes.of(body, from);
     }
@@ -79,7 +77,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return (length + ALIGNED - 1) / ALIGNED * ALIGNED;
     }
 
-    /** Attributes by type. If a type occurs more than once, the last one counts. */
+    /** Attributes by type. An absent attribute reads as 0 or empty. If a type repeats, the last value counts. */
     record Attributes(Map<Integer, ByteBuffer> values) {
 
         private static final ByteBuffer ABSENT = ByteBuffer.allocate(0);
@@ -98,12 +96,10 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return new Attributes(values);
         }
 
-        /** Returns the value of an attribute; an empty buffer if it is absent. */
         ByteBuffer value(int type) {
             return values.getOrDefault(type, ABSENT);
         }
 
-        /** Returns the value of a 2-byte or 4-byte integer attribute; 0 if it is absent. */
         int number(int type) {
             ByteBuffer value = value(type);
             if (value.limit() < 2) {
@@ -112,7 +108,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return value.limit() < 4 ? value.getShort(0) & 0xffff : value.getInt(0);
         }
 
-        /** Returns an 8-byte attribute; 0 if it is absent. */
         long longNumber(int type) {
             ByteBuffer value = value(type);
             return value.limit() < 8 ? 0 : value.getLong(0);
@@ -122,7 +117,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return values.containsKey(type);
         }
 
-        /** The bytes of an attribute; empty if it is absent. */
         byte[] bytes(int type) {
             ByteBuffer value = value(type);
             byte[] bytes = new byte[value.limit()];

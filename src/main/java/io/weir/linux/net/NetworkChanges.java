@@ -32,7 +32,7 @@ public final class NetworkChanges implements AutoCloseable {
     /** The groups above, plus the netlink groups for neighbours and forwarding (NETCONF). */
     public static final int ALL = ADDRESSES | LINKS_AND_ROUTES | 0x4 | 1 << 23 | 1 << 24;
 
-    /** The size limit of the MAC cache. A full cache is cleared, so every flow must look up its route again. */
+    /** When {@link #macs} reaches this size, it is cleared. That only causes extra reports of changes. */
     private static final int MAX_NEIGHBOURS = 65536;
 
     private final Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
@@ -67,7 +67,6 @@ public final class NetworkChanges implements AutoCloseable {
         }
     }
 
-    /** Wakes up the thread that is blocked in {@link #await}. */
     @Override
     public void close() {
         poll.end();
@@ -99,8 +98,8 @@ public final class NetworkChanges implements AutoCloseable {
     }
 
     /**
-     * Whether an event can invalidate a cached next hop. A neighbour event counts only if a MAC address changed or was
-     * lost. The kernel also reports every transition between reachable and stale, about twice a minute per neighbour.
+     * Ignores neighbour events that leave the MAC address unchanged. The kernel sends such an event whenever a
+     * neighbour turns stale or reachable, about twice a minute.
      */
     private boolean isRelevant(NetlinkMessage event) {
         boolean isDeleted = event.type() == Neighbours.RTM_DELNEIGH;

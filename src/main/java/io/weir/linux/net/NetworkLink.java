@@ -36,7 +36,6 @@ public record NetworkLink(
 
     private static final int RTM_GETLINK = 18;
 
-    /** The size of struct ifinfomsg. */
     private static final int LINK = 16;
 
     static final int IFF_UP = 1;

@@ -7,7 +7,6 @@ public final class OwnAddresses {
 
     private static final int RTM_GETADDR = 22;
 
-    /** The size of struct ifaddrmsg. */
     private static final int ADDRESS = 8;
 
     private static final int IFA_ADDRESS = 1;

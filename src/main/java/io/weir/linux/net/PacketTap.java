@@ -27,7 +27,6 @@ public final class PacketTap implements AutoCloseable {
     private static final int SO_ATTACH_FILTER = 26;
     private static final int PACKET_HOST = 0;
 
-    /** The size of struct sockaddr_ll. */
     private static final int ADDRESS_BYTES = 20;
 
     private static final int HEAD_BYTES = 128;
@@ -42,7 +41,9 @@ public final class PacketTap implements AutoCloseable {
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
-    /** Opened with protocol 0, so that the socket receives nothing before it has its filter and is bound. */
+    /**
+     * With protocol 0, the socket receives nothing until it is bound. So no packet arrives before the filter is set.
+     */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */
@@ -87,7 +88,6 @@ public final class PacketTap implements AutoCloseable {
         return opcode | skippedIfFalse << 24 | operand << 32;
     }
 
-    /** Sends a frame with this content to all hosts on a link. */
     public void broadcast(int interfaceIndex, int ethertype, byte[] content) {
         ByteBuffer to = ByteBuffer.allocate(ADDRESS_BYTES)
                 .putShort(2, (short) ethertype)

@@ -16,7 +16,10 @@ public final class RawSocket implements AutoCloseable {
     private final ByteBuffer destination = ByteBuffer.allocate(ADDRESS_BYTES).order(ByteOrder.nativeOrder());
     private final Descriptor socket;
 
-    /** Takes the destination (4 or 16 bytes in network order) and, if that is link-local, its interface index. */
+    /**
+     * @param address the destination, 4 or 16 bytes in network order
+     * @param zone the interface index, if the destination is link-local
+     */
     public RawSocket(byte[] address, int zone) {
         int family = Libc.family(address);
         destination

@@ -30,12 +30,10 @@ public final class RoutingTable implements AutoCloseable {
     private static final byte RTN_LOCAL = 2;
     private static final int RTM_F_CLONED = 0x200;
 
-    /** The size of struct rtmsg. */
     private static final int ROUTE = 12;
 
     private static final int TYPE = 7;
 
-    /** The size of struct rtnexthop. */
     private static final int NEXT_HOP = 8;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
@@ -154,7 +152,7 @@ public final class RoutingTable implements AutoCloseable {
         return hops;
     }
 
-    /** Returns a route's gateway. The IPv6 gateway of an IPv4 route is in RTA_VIA, after a 2-byte address family. */
+    /** An IPv4 route can have an IPv6 gateway. Such a gateway is in RTA_VIA, after a 2-byte address family. */
     private static byte[] gateway(NetlinkMessage.Attributes attributes) {
         byte[] via = attributes.bytes(RTA_VIA);
         return via.length > 2 ? Arrays.copyOfRange(via, 2, via.length) : attributes.bytes(RTA_GATEWAY);

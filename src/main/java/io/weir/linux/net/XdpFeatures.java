@@ -27,7 +27,6 @@ public record XdpFeatures(long bits) {
     private static final int NETDEV_A_DEV_IFINDEX = 1;
     private static final int NETDEV_A_DEV_XDP_FEATURES = 3;
 
-    /** The size of the generic netlink header (struct genlmsghdr). */
     private static final int HEADER = 4;
 
     /** Whether the interface currently accepts frames from XDP_REDIRECT. */
@@ -57,7 +56,6 @@ public record XdpFeatures(long bits) {
         }
     }
 
-    /** The id of the netlink family "netdev"; 0 if the kernel has none. */
     private static int family(NetlinkSocket socket) {
         NetlinkBody request = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
         return socket.get("a netlink family", GENL_ID_CTRL, request).stream()
