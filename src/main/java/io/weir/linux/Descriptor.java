@@ -2,6 +2,7 @@ package io.weir.linux;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
+/** An open file descriptor. Closing it twice is safe. */
 public final class Descriptor implements AutoCloseable {
 
     private final AtomicInteger number;

@@ -40,9 +40,9 @@ public final class FileChanges implements AutoCloseable {
 
     private static final int RENAMED = MOVED_FROM | MOVED_TO | CREATE | DELETE;
 
-    private static final int HEADER = 16;
+    private static final int EVENT_HEADER_BYTES = 16;
 
-    private static final int BUFFER = 16 << 10;
+    private static final int BUFFER_BYTES = 16 << 10;
 
     private static final NativeFunction INIT = NativeFunction.libc("inotify_init1", JAVA_INT, JAVA_INT);
     private static final NativeFunction ADD =
@@ -106,7 +106,7 @@ public final class FileChanges implements AutoCloseable {
     public Optional<Set<DirectoryEntry>> await(boolean isRetry) {
         Set<DirectoryEntry> entries = new HashSet<>();
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment buffer = arena.allocate(BUFFER, 8);
+            MemorySegment buffer = arena.allocate(BUFFER_BYTES, 8);
             while ((entries.isEmpty() && !isRetry) || writing || poll.hasInput()) {
                 if (!poll.awaitInput(-1)) {
                     return Optional.empty();
@@ -126,11 +126,13 @@ public final class FileChanges implements AutoCloseable {
     }
 
     private void addEntries(MemorySegment events, Set<DirectoryEntry> entries) {
-        for (long at = 0; at + HEADER <= events.byteSize(); ) {
+        for (long at = 0; at + EVENT_HEADER_BYTES <= events.byteSize(); ) {
             int watch = events.get(JAVA_INT_UNALIGNED, at);
             int mask = events.get(JAVA_INT_UNALIGNED, at + 4);
             int length = events.get(JAVA_INT_UNALIGNED, at + 12);
-            String name = length == 0 ? "" : events.asSlice(at + HEADER, length).getString(0);
+            String name = length == 0
+                    ? ""
+                    : events.asSlice(at + EVENT_HEADER_BYTES, length).getString(0);
             if ((mask & OVERFLOW) != 0) { // events were lost, so report every directory as changed
                 directories.values().forEach(directory -> entries.add(new DirectoryEntry(directory, "")));
             } else if (watch == fileWatch) {
@@ -138,7 +140,7 @@ public final class FileChanges implements AutoCloseable {
             } else {
                 addEntry(watch, mask, name, entries);
             }
-            at += HEADER + length;
+            at += EVENT_HEADER_BYTES + length;
         }
     }
 

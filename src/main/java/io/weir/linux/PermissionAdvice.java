@@ -22,7 +22,7 @@ public final class PermissionAdvice {
     private static final long BPF = 1L << 39;
 
     /** What the symlink /proc/PID/ns/user points to in the host's user namespace (PROC_USER_INIT_INO in the kernel). */
-    private static final String HOST = "user:[4026531837]";
+    private static final String HOST_USER_NAMESPACE = "user:[4026531837]";
 
     private PermissionAdvice() {}
 
@@ -46,11 +46,11 @@ public final class PermissionAdvice {
     }
 
     /** Takes the lines of /proc/PID/status, and the link target of /proc/PID/ns/user. */
-    static boolean hasCapabilities(List<String> status, String users) {
+    static boolean hasCapabilities(List<String> status, String userNamespace) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
         boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
-        return all && users.equals(HOST);
+        return all && userNamespace.equals(HOST_USER_NAMESPACE);
     }
 
     private static long effective(List<String> status) {

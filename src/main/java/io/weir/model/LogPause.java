@@ -8,19 +8,19 @@ import java.util.function.LongSupplier;
 public final class LogPause {
 
     private final long pause;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private boolean isFirst = true;
     private long last;
     private long suppressed;
 
-    public LogPause(Duration pause, LongSupplier nanos) {
+    public LogPause(Duration pause, LongSupplier nanoClock) {
         this.pause = pause.toNanos();
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
     }
 
     /** Passes {@code writer} a suffix for its log message, which states how many messages were suppressed. */
     public synchronized void write(Consumer<String> writer) {
-        long now = nanos.getAsLong();
+        long now = nanoClock.getAsLong();
         if (!isFirst && now - last < pause) {
             suppressed++;
             return;

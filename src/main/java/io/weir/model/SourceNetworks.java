@@ -10,9 +10,9 @@ import java.util.Set;
 public final class SourceNetworks {
 
     /** A shorter prefix is probably a typo, and announcing it would hijack traffic. */
-    private static final int SHORTEST_V4 = 16;
+    private static final int MIN_PREFIX_V4 = 16;
 
-    private static final int SHORTEST_V6 = 48;
+    private static final int MIN_PREFIX_V6 = 48;
 
     private SourceNetworks() {}
 
@@ -42,7 +42,7 @@ public final class SourceNetworks {
         Set<Cidr> seen = new HashSet<>();
         for (Cidr network : networks) {
             IpAddress address = network.address();
-            int shortest = address.family() == IpAddress.Family.V4 ? SHORTEST_V4 : SHORTEST_V6;
+            int shortest = address.family() == IpAddress.Family.V4 ? MIN_PREFIX_V4 : MIN_PREFIX_V6;
             if (network.prefixLength() < shortest || network.equals(Cidr.of(address))) {
                 throw new IllegalArgumentException("the prefix length of a source network is " + shortest + " to "
                         + (address.family().bits() - 1) + ", not " + network.prefixLength());

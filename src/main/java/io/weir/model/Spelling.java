@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+/** Suggests corrections for misspelt words, such as configuration keys. */
 public final class Spelling {
 
     /** Only this many leading characters are compared, to limit the cost. Every configuration key is shorter. */

@@ -160,7 +160,7 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Failed(error, elapsed(), message);
     }
 
-    CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
+    CheckResult roleResult(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
         boolean hasRole = isPrimary == (wanted == CheckOptions.Role.PRIMARY);
         return hasRole ? passed(message) : failed(CheckError.BAD_RESPONSE, message);

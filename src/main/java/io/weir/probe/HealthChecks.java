@@ -72,7 +72,7 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /** In direct server return, checks go to the VIP. A target that answers only at its own address lacks the VIP. */
+    /** In direct server return, checks go to the VIP. A target that answers only at its own IP may lack the VIP. */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();
         if (detour.isPresent()

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class HostsFile {
 
     /** A more recently changed file is not cached, because a second change might leave its timestamp the same. */
-    private static final Duration UNSETTLED = Duration.ofSeconds(2);
+    private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;
     private Optional<Version> read = Optional.empty();
@@ -37,7 +37,7 @@ final class HostsFile {
 
     synchronized List<IpAddress> addresses(String host) {
         Optional<Version> present = version();
-        Instant settled = Instant.now().minus(UNSETTLED);
+        Instant settled = Instant.now().minus(MIN_AGE_TO_CACHE);
         boolean isSettled = present.isPresent() && present.get().modified().isBefore(settled);
         if (!isSettled || !present.equals(read)) {
             names.clear();

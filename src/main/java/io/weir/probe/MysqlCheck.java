@@ -71,7 +71,7 @@ record MysqlCheck() implements Check {
                 throw failure(columns);
             }
             String readOnly = dialogue.expect(ROW).group(1);
-            result = connection.hasRole(readOnly.equals("0"), options.role().get());
+            result = connection.roleResult(readOnly.equals("0"), options.role().get());
         }
         dialogue.send(packet(0, QUIT));
         return result;

@@ -54,7 +54,7 @@ record PostgresCheck() implements Check {
                 throw failure(row);
             }
             receive(dialogue, "Z");
-            result = connection.hasRole(row.equals(ROW + "f"), options.role().get());
+            result = connection.roleResult(row.equals(ROW + "f"), options.role().get());
         }
         dialogue.send(message("X", ""));
         return result;

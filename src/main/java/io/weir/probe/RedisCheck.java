@@ -31,7 +31,7 @@ record RedisCheck() implements Check {
             return connection.passed("Redis " + word.substring(1));
         }
         String role = require(dialogue.send("ROLE\r\n"), "master", "slave");
-        return connection.hasRole(role.equals("master"), wanted.get());
+        return connection.roleResult(role.equals("master"), wanted.get());
     }
 
     private static String require(SendExpect dialogue, String... allowed) throws IOException {

@@ -45,7 +45,7 @@ final class Schedule<K> {
         private final K key;
         private final long interval;
         private long due;
-        private long regular;
+        private long dueWithoutJitter;
         private boolean running;
 
         Entry(K key, long interval) {
@@ -73,7 +73,7 @@ final class Schedule<K> {
     private Entry<K> add(K key, long interval, long now) {
         phase = (phase + GOLDEN_RATIO) % 1;
         Entry<K> entry = new Entry<>(key, interval);
-        entry.regular = now + (long) (phase * interval);
+        entry.dueWithoutJitter = now + (long) (phase * interval);
         entry.due = Math.max(now, nextFirstRun);
         nextFirstRun = entry.due + MIN_SPACING.toNanos();
         entries.put(key, entry);
@@ -99,9 +99,9 @@ final class Schedule<K> {
     /** Schedules a task's next run, and skips missed runs. Also skips a run that jitter could move into the past. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
-        long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);
-        entry.regular += missed * entry.interval;
-        entry.due = entry.regular + (long) (maxJitter * (2 * random.nextDouble() - 1));
+        long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.dueWithoutJitter, entry.interval) + 1);
+        entry.dueWithoutJitter += missed * entry.interval;
+        entry.due = entry.dueWithoutJitter + (long) (maxJitter * (2 * random.nextDouble() - 1));
     }
 
     /** Marks a task as running outside its schedule. Returns false if the task is already running or unknown. */

@@ -22,7 +22,7 @@ public final class Neighbours implements AutoCloseable {
     static final int RTM_DELNEIGH = 29;
     private static final int RTM_GETNEIGH = 30;
 
-    private static final int HEADER = 12;
+    private static final int NDMSG_BYTES = 12;
 
     private static final int NDA_DST = 1;
     private static final int NDA_LLADDR = 2;
@@ -70,7 +70,7 @@ public final class Neighbours implements AutoCloseable {
             OptionalInt confirmed) {}
 
     public List<Entry> all() {
-        return socket.list("neighbours", RTM_GETNEIGH, new byte[HEADER]).stream()
+        return socket.list("neighbours", RTM_GETNEIGH, new byte[NDMSG_BYTES]).stream()
                 .map(Neighbours::entry)
                 .filter(entry -> entry.address().length > 0)
                 .toList();
@@ -81,7 +81,7 @@ public final class Neighbours implements AutoCloseable {
     }
 
     static Entry entry(NetlinkMessage message) {
-        NetlinkMessage.Attributes attributes = message.attributes(HEADER);
+        NetlinkMessage.Attributes attributes = message.attributes(NDMSG_BYTES);
         int state = message.body().getShort(8);
         byte[] protocol = attributes.bytes(NDA_PROTOCOL);
         return new Entry(

@@ -10,7 +10,7 @@ public final class NetfilterChains {
     /** The netlink message type that lists chains. Its upper byte is NFNL_SUBSYS_NFTABLES. */
     private static final int NFT_MSG_GETCHAIN = 10 << 8 | 4;
 
-    private static final int HEADER = 4;
+    private static final int NFGENMSG_BYTES = 4;
 
     private static final int NFTA_CHAIN_HOOK = 4;
     private static final int NFTA_CHAIN_POLICY = 5;
@@ -29,9 +29,9 @@ public final class NetfilterChains {
     /** The chains that see forwarded packets; none if the kernel has no nftables. Throws without CAP_NET_ADMIN. */
     public static List<Chain> ofForwardedPackets() {
         try (NetlinkSocket socket = new NetlinkSocket(NetlinkSocket.NETLINK_NETFILTER)) {
-            return socket.list("chains", NFT_MSG_GETCHAIN, new byte[HEADER]).stream()
+            return socket.list("chains", NFT_MSG_GETCHAIN, new byte[NFGENMSG_BYTES]).stream()
                     .filter(NetfilterChains::seesForwardedPackets)
-                    .map(message -> message.attributes(HEADER))
+                    .map(message -> message.attributes(NFGENMSG_BYTES))
                     .map(chain -> new Chain(chain.number(NFTA_CHAIN_POLICY) == 0, chain.number(NFTA_CHAIN_USE) != 0))
                     .toList();
         } catch (KernelException refused) {
@@ -43,7 +43,7 @@ public final class NetfilterChains {
     }
 
     private static boolean seesForwardedPackets(NetlinkMessage message) {
-        NetlinkMessage.Attributes chain = message.attributes(HEADER);
+        NetlinkMessage.Attributes chain = message.attributes(NFGENMSG_BYTES);
         int family = message.body().get(0);
         // Unlike other netlink attributes, netfilter's integers are in network byte order.
         int hook = Integer.reverseBytes(chain.nested(NFTA_CHAIN_HOOK).number(NFTA_HOOK_HOOKNUM));

@@ -65,12 +65,12 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         }
     }
 
-    Attributes attributes(int from) {
-        return Attributes.of(body, from);
+    Attributes attributes(int offset) {
+        return Attributes.of(body, offset);
     }
 
-    private static ByteBuffer slice(ByteBuffer buffer, int from, int length) {
-        return buffer.slice(from, length).order(ByteOrder.nativeOrder());
+    private static ByteBuffer slice(ByteBuffer buffer, int offset, int length) {
+        return buffer.slice(offset, length).order(ByteOrder.nativeOrder());
     }
 
     static int aligned(int length) {
@@ -82,9 +82,9 @@ public record NetlinkMessage(int type, ByteBuffer body) {
 
         private static final ByteBuffer ABSENT = ByteBuffer.allocate(0);
 
-        static Attributes of(ByteBuffer buffer, int from) {
+        static Attributes of(ByteBuffer buffer, int offset) {
             Map<Integer, ByteBuffer> values = new HashMap<>();
-            int at = from;
+            int at = offset;
             while (at + ATTRIBUTE <= buffer.limit()) {
                 int length = buffer.getShort(at) & 0xffff;
                 if (length < ATTRIBUTE || at + length > buffer.limit()) {

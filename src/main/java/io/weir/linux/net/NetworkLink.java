@@ -36,7 +36,7 @@ public record NetworkLink(
 
     private static final int RTM_GETLINK = 18;
 
-    private static final int LINK = 16;
+    private static final int IFINFOMSG_BYTES = 16;
 
     static final int IFF_UP = 1;
     private static final int IFF_RUNNING = 1 << 6;
@@ -67,7 +67,7 @@ public record NetworkLink(
     }
 
     private static NetworkLink of(NetlinkMessage message) {
-        NetlinkMessage.Attributes attributes = message.attributes(LINK);
+        NetlinkMessage.Attributes attributes = message.attributes(IFINFOMSG_BYTES);
         NetlinkMessage.Attributes info = attributes.nested(IFLA_LINKINFO);
         Optional<String> kind = info.text(IFLA_INFO_KIND);
         // IFLA_LINK is ignored for veth and netkit, where it names the other end of the pair instead of a parent.

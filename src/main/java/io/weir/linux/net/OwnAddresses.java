@@ -7,7 +7,7 @@ public final class OwnAddresses {
 
     private static final int RTM_GETADDR = 22;
 
-    private static final int ADDRESS = 8;
+    private static final int IFADDRMSG_BYTES = 8;
 
     private static final int IFA_ADDRESS = 1;
     private static final int IFA_LOCAL = 2;
@@ -23,7 +23,7 @@ public final class OwnAddresses {
 
     public static List<Held> held() {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            return socket.list("addresses", RTM_GETADDR, new byte[ADDRESS]).stream()
+            return socket.list("addresses", RTM_GETADDR, new byte[IFADDRMSG_BYTES]).stream()
                     .map(OwnAddresses::held)
                     .filter(held -> held.address().length == 4 || held.address().length == 16)
                     .toList();
@@ -31,7 +31,7 @@ public final class OwnAddresses {
     }
 
     private static Held held(NetlinkMessage message) {
-        NetlinkMessage.Attributes attributes = message.attributes(ADDRESS);
+        NetlinkMessage.Attributes attributes = message.attributes(IFADDRMSG_BYTES);
         return new Held(
                 message.body().getInt(4),
                 // Prefer IFA_LOCAL, because on a point-to-point link IFA_ADDRESS is the peer's address.

@@ -27,7 +27,7 @@ public final class PacketTap implements AutoCloseable {
     private static final int SO_ATTACH_FILTER = 26;
     private static final int PACKET_HOST = 0;
 
-    private static final int ADDRESS_BYTES = 20;
+    private static final int SOCKADDR_LL_BYTES = 20;
 
     private static final int HEAD_BYTES = 128;
 
@@ -53,7 +53,7 @@ public final class PacketTap implements AutoCloseable {
     public PacketTap(int offset, int word) {
         try (Arena arena = Arena.ofConfined()) {
             attachFilter(arena, offset, word);
-            ByteBuffer everywhere = ByteBuffer.allocate(ADDRESS_BYTES).order(ByteOrder.nativeOrder());
+            ByteBuffer everywhere = ByteBuffer.allocate(SOCKADDR_LL_BYTES).order(ByteOrder.nativeOrder());
             everywhere.putShort(AF_PACKET).put(3, ETH_P_ALL);
             Libc.bind("binding a packet socket", socket, everywhere.array());
         } catch (RuntimeException failed) {
@@ -89,7 +89,7 @@ public final class PacketTap implements AutoCloseable {
     }
 
     public void broadcast(int interfaceIndex, int ethertype, byte[] content) {
-        ByteBuffer to = ByteBuffer.allocate(ADDRESS_BYTES)
+        ByteBuffer to = ByteBuffer.allocate(SOCKADDR_LL_BYTES)
                 .putShort(2, (short) ethertype)
                 .put(11, (byte) 6)
                 .putLong(12, -1L << 16);
@@ -105,8 +105,8 @@ public final class PacketTap implements AutoCloseable {
                 return Optional.empty();
             }
             MemorySegment head = arena.allocate(HEAD_BYTES);
-            MemorySegment from = arena.allocate(ADDRESS_BYTES, 4);
-            MemorySegment fromSize = arena.allocateFrom(JAVA_INT, ADDRESS_BYTES);
+            MemorySegment from = arena.allocate(SOCKADDR_LL_BYTES, 4);
+            MemorySegment fromSize = arena.allocateFrom(JAVA_INT, SOCKADDR_LL_BYTES);
             long bytes = (long)
                     RECEIVE.checkErrno("reading a packet", socket.number(), head, head.byteSize(), 0, from, fromSize);
             byte[] captured = head.asSlice(0, bytes).toArray(JAVA_BYTE);

@@ -30,11 +30,11 @@ public final class RoutingTable implements AutoCloseable {
     private static final byte RTN_LOCAL = 2;
     private static final int RTM_F_CLONED = 0x200;
 
-    private static final int ROUTE = 12;
+    private static final int RTMSG_BYTES = 12;
 
-    private static final int TYPE = 7;
+    private static final int TYPE_OFFSET = 7;
 
-    private static final int NEXT_HOP = 8;
+    private static final int RTNEXTHOP_BYTES = 8;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
@@ -79,8 +79,8 @@ public final class RoutingTable implements AutoCloseable {
         NetlinkBody request = interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex);
         return socket.get("a route", RTM_GETROUTE, request).stream()
                 .filter(message ->
-                        message.type() == RTM_NEWROUTE && message.body().get(TYPE) == type)
-                .map(message -> message.attributes(ROUTE));
+                        message.type() == RTM_NEWROUTE && message.body().get(TYPE_OFFSET) == type)
+                .map(message -> message.attributes(RTMSG_BYTES));
     }
 
     @Override
@@ -109,8 +109,8 @@ public final class RoutingTable implements AutoCloseable {
     /** Streams the routes of all routing tables to {@code reader}, because a router can have a million routes. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {
-                if (message.body().limit() >= ROUTE && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
+            socket.forEach("routes", RTM_GETROUTE, new byte[RTMSG_BYTES], message -> {
+                if (message.body().limit() >= RTMSG_BYTES && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
                     reader.accept(route(message));
                 }
             });
@@ -118,9 +118,9 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     private static Route route(NetlinkMessage message) {
-        NetlinkMessage.Attributes attributes = message.attributes(ROUTE);
+        NetlinkMessage.Attributes attributes = message.attributes(RTMSG_BYTES);
         ByteBuffer header = message.body();
-        int type = header.get(TYPE);
+        int type = header.get(TYPE_OFFSET);
         return new Route(
                 attributes.has(RTA_TABLE) ? attributes.number(RTA_TABLE) : header.get(4) & 0xff,
                 Arrays.copyOf(attributes.bytes(RTA_DST), header.get(0) == Libc.AF_INET6 ? 16 : 4),
@@ -140,13 +140,13 @@ public final class RoutingTable implements AutoCloseable {
         List<Hop> hops = new ArrayList<>();
         ByteBuffer paths = attributes.value(RTA_MULTIPATH);
         int at = 0;
-        while (at + NEXT_HOP <= paths.limit()) {
+        while (at + RTNEXTHOP_BYTES <= paths.limit()) {
             int length = paths.getShort(at) & 0xffff;
-            if (length < NEXT_HOP || at + length > paths.limit()) {
+            if (length < RTNEXTHOP_BYTES || at + length > paths.limit()) {
                 break;
             }
             ByteBuffer path = paths.slice(at, length).order(paths.order());
-            hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, NEXT_HOP))));
+            hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, RTNEXTHOP_BYTES))));
             at += NetlinkMessage.aligned(length);
         }
         return hops;

@@ -27,7 +27,7 @@ public record XdpFeatures(long bits) {
     private static final int NETDEV_A_DEV_IFINDEX = 1;
     private static final int NETDEV_A_DEV_XDP_FEATURES = 3;
 
-    private static final int HEADER = 4;
+    private static final int GENLMSGHDR_BYTES = 4;
 
     /** Whether the interface currently accepts frames from XDP_REDIRECT. */
     public boolean takesFrames() {
@@ -48,7 +48,7 @@ public record XdpFeatures(long bits) {
             }
             Map<Integer, XdpFeatures> features = new HashMap<>();
             socket.forEach("XDP features", family, new byte[] {NETDEV_CMD_DEV_GET, 1, 0, 0}, message -> {
-                NetlinkMessage.Attributes device = message.attributes(HEADER);
+                NetlinkMessage.Attributes device = message.attributes(GENLMSGHDR_BYTES);
                 long bits = device.longNumber(NETDEV_A_DEV_XDP_FEATURES);
                 features.put(device.number(NETDEV_A_DEV_IFINDEX), new XdpFeatures(bits));
             });
@@ -60,7 +60,7 @@ public record XdpFeatures(long bits) {
         NetlinkBody request = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
         return socket.get("a netlink family", GENL_ID_CTRL, request).stream()
                 .filter(message -> message.type() == GENL_ID_CTRL)
-                .mapToInt(message -> message.attributes(HEADER).number(CTRL_ATTR_FAMILY_ID))
+                .mapToInt(message -> message.attributes(GENLMSGHDR_BYTES).number(CTRL_ATTR_FAMILY_ID))
                 .findFirst()
                 .orElse(0);
     }
