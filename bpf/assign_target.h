@@ -2,8 +2,8 @@
 /*
  * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects.
  *
- * In NAT mode without hairpin NAT, a target cannot serve a client that has the target's own address, because the
- * replies would bypass the data path. Such a client gets another target.
+ * There is one exception, in NAT mode without hairpin NAT. If the client and the selected target have the same IP
+ * address, the replies would bypass Weir. So the client gets another target.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -17,8 +17,9 @@
  */
 #define OTHER_SLOTS 128
 /*
- * If the Maglev slots yield no other target, this many targets from the group's member list are tried. The search skips
- * only targets that run on the client's own host. So 16 tries are enough unless 16 or more of the targets run there.
+ * The maximum number of group members to try as a replacement for a target on the client's own host. Members are tried
+ * only after the search of the Maglev table has failed. The limit matters only if 16 or more targets run on the
+ * client's host.
  */
 #define OTHER_MEMBERS 16
 

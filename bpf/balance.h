@@ -74,8 +74,8 @@ static __always_inline int balance_from(hook_context *context, struct scratch *s
 		step = begin_flow(context, scratch, step);
 
 	/*
-	 * Track the handshake. A flow is confirmed when its handshake completes. A replica of a peer's flow is
-	 * confirmed by the first packet that matches it.
+	 * Update a flow that is not established yet. A half-open flow becomes established when its handshake completes.
+	 * A replica of a peer's flow becomes established when its first packet arrives here.
 	 */
 	if (step == STEP_TRACK_UNCONFIRMED_REQUEST && !egress)
 		step = track_unconfirmed_request(context, scratch);

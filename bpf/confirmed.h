@@ -2,10 +2,13 @@
 /*
  * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
  *
- * A target may become unavailable: unhealthy, drained, removed, or blocked by its circuit breaker. If a TCP client then
- * reconnects from the same port, it gets a second flow with another target. That flow replaces the old one after the
- * handshake. A UDP flow moves to another target within a second, except that it stays on a draining target until the
- * drain ends.
+ * These steps also handle targets that become unavailable: unhealthy, drained, removed, or blocked by a circuit
+ * breaker.
+ *
+ * TCP: if the client reconnects from the same port, it gets a new flow with another target. The new flow replaces the
+ * old one after the handshake.
+ *
+ * UDP: the flow moves to another target within a second. A draining target keeps its flows until the drain ends.
  */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
@@ -88,8 +91,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Handles a race: this CPU processed a FIN or an RST on its copy of a half-open flow, while another CPU confirmed the
- * flow. Applies the FIN or RST to the confirmed flow, which would otherwise stay open until its idle timeout.
+ * Applies a FIN or an RST again after a race. This CPU first applied it to a copy of a half-open flow, but another CPU
+ * has meanwhile marked the flow as established. Without this step, the flow would stay open until its idle timeout.
  */
 __noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
 {
@@ -157,8 +160,8 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * A SYN from Weir's own SYN proxy is not a new connection. The SYN proxy has retransmitted it while another CPU
-	 * was completing the flow's handshake.
+	 * Simply forward a SYN that Weir's own SYN proxy has sent. It is a retransmission that raced with the end of
+	 * the handshake, so it does not start a new connection.
 	 */
 	if (hook_made_syn())
 		return STEP_TRANSLATE;
@@ -217,12 +220,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a packet must go to the backend server on this host, even though it matches a direct server return flow. For
- * example, node A is also a backend server, and the VIP moves from A to node B. B now balances the packets and sends
- * some of them to A. A still has its old flow for these packets, but must not balance them a second time.
+ * Whether to deliver a packet to the backend server on this host, ignoring its direct server return flow.
  *
- * A SYN ends the old flow. Other packets leave flow->seen unchanged, so the flow becomes idle on A. B can then take the
- * flow over.
+ * This is needed after the VIP has moved from this host to a peer. The peer now balances the packets, and sends some to
+ * this host's server. They still match this host's old flows, but must not be balanced a second time.
+ *
+ * A SYN ends the old flow. Other packets do not refresh it, so it becomes idle and the peer can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -320,9 +323,9 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 /*
  * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
  *
- * A SYN-ACK after the handshake usually means that the target has lost the connection. But the SYN-ACK may also be a
- * late duplicate. So it only sets FLOW_RESET, and a later packet from the target can clear that flag. An RST from the
- * target closes the flow permanently.
+ * A SYN-ACK after the handshake usually means that the target has lost the connection, so this function sets
+ * FLOW_RESET. The SYN-ACK could also be a late duplicate, so a later packet from the target can clear the flag again.
+ * In contrast, an RST from the target closes the flow permanently.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

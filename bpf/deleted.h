@@ -27,14 +27,14 @@
 #include "output/next_hop.h"
 
 /*
- * How long a target's packets are still matched to a deleted flow. This must be long enough for the target to answer
- * the last keepalive probe. Later packets may belong to a new connection from the client straight to the target.
+ * For this many seconds, a deleted flow still matches packets from its target. That gives the target time to answer the
+ * last keepalive probe. The time is limited because the client may reuse its port to connect to the target directly.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * A target's packet has the addresses and ports of a deleted flow. Returns whether the packet may belong to a newer
- * connection instead. If so, Weir ignores the deleted flow, and does not answer with an RST.
+ * Whether a target's packet may belong to a newer connection, although it matches a deleted flow. If so, Weir ignores
+ * the deleted flow, and does not answer with an RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -104,8 +104,8 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	if (hook_is_egress(&scratch->packet))
 		return STEP_TRANSLATE;
 	/*
-	 * Do not use the next hop that is cached per target index: the deleted flow's index may have been reused for
-	 * another target.
+	 * Look up the next hop instead of using the cache. The cache is keyed by target index, and a deleted flow's
+	 * index may now belong to another target.
 	 */
 	hop_lookup(context, scratch);
 	hop_leave_room(context, scratch);

@@ -25,11 +25,11 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a packet at egress is a local server's reply on a full-NAT flow. The caller must have filled in
+ * Whether an outgoing packet is a full-NAT reply from a server on this host. The caller must have filled in
  * scratch->rewrite.
  *
- * Such a reply is not translated at egress. It travels on to the NAT source address, and is translated when it arrives
- * there. That address belongs to a peer or to this host. In the second case, the reply travels over loopback.
+ * The egress hook does not translate such a reply. The node that owns the NAT source address translates it on arrival.
+ * If that node is this host, the reply arrives over loopback.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {

@@ -16,11 +16,10 @@
 #include "fast_syn.h"
 
 /*
- * How many times per second the record of a :per-datagram flow is renewed. Weir keeps one record for each pair of
- * client socket and target, to translate the replies.
+ * How many times per second a :per-datagram flow takes the slow path to refresh its record. Weir needs the record to
+ * translate replies, and keeps one for each pair of client socket and target.
  *
- * When a renewal is due, the next datagram takes the slow path, which renews the record. The slow path also ends any
- * old flow that the client still has from before :per-datagram was enabled.
+ * The slow path also ends any flow that the client opened before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 
@@ -57,9 +56,10 @@ static __always_inline bool read_datagram_record(struct flow_entry *entry, const
 }
 
 /*
- * Returns the index of a datagram's target, or -1 if the slow path must choose it. Sets *turn to the round robin
- * counter that was used. Fragments and routes with session persistence take the slow path, because their target is
- * chosen by a hash instead of round robin.
+ * Selects a datagram's target by round robin, and returns the target's index. Sets *turn to the round robin counter.
+ *
+ * Returns -1 if the slow path must select the target. For example, the slow path selects by hash if the packet is a
+ * fragment or if session persistence applies.
  */
 static __always_inline int select_datagram_target(const struct packet *packet, const struct service *service,
 						  __u64 **turn)
@@ -79,8 +79,8 @@ static __always_inline void entry_from_datagram(struct flow_entry *entry, const 
 }
 
 /*
- * Computes where in the flow table the record for this client and target belongs, and stores the position in "entry".
- * Call this before filling in the rest of "entry", so that the CPU can prefetch that part of the table meanwhile.
+ * Hashes the client and the target to a position in the flow table, and stores the position in "entry". Call this
+ * early, so that the bucket can be prefetched while the caller fills in the rest of "entry".
  */
 static __always_inline void locate_datagram_record(struct flow_entry *entry, const struct packet *packet,
 						   const struct target *target, const struct settings *settings)

@@ -14,20 +14,22 @@
 enum fast_result {
 	SLOW_PATH = -1, /* continue with balance() */
 	FAST_TAKE_PORT = -2, /* continue with balance() at STEP_TAKE_PORT, to search for a NAT source port */
-	FAST_FLOW = -3, /* the :per-datagram code has declined the packet, so look for an ordinary flow */
+	FAST_FLOW = -3, /* the packet is not balanced per datagram, so continue with the normal flow lookup */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
 	/*
-	 * Another CPU has freed the flow's record during the rewrite, so drop the packet. The check cannot come before
-	 * the rewrite, because BPF has too few registers to hold a copy of the new values.
+	 * Drop the packet, because another CPU freed its flow record while the packet was being rewritten.
+	 *
+	 * The fast path detects this only after the rewrite. To check earlier, it would have to copy the record's
+	 * fields first, and BPF has too few registers for that.
 	 */
 	FAST_FLOW_GONE = -5,
 };
 
 /*
- * Whether a fresh next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
+ * Whether an up-to-date next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
  *
- * The slow path must check once a second that a UDP flow's target is still usable. When that check is due, this
- * function returns false for the client's packet.
+ * For UDP, this function also returns false once a second. That sends a client's packet to the slow path, which checks
+ * that the target is still usable.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -121,7 +123,7 @@ static __always_inline __s64 address_replace(__be32 *address, const __be32 *repl
 
 		difference += (__s64)word - address[i];
 		address[i] = word;
-		barrier_var(difference); /* keeps the compiler from saving all words on the stack */
+		barrier_var(difference); /* keeps the compiler from spilling the address words to the stack */
 	}
 	return difference;
 }
@@ -183,8 +185,11 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Like flow_is_unchanged(), but also covers the fields that selected the next hop and the kind of rewrite. It is enough
- * to load them again here, because a CPU keeps loads from the same address in order.
+ * Checks that a flow record was not reused while the fast path read it without a lock.
+ *
+ * "digest" must depend on every field that was read; see flow_is_unchanged(). This function reloads the target, mode
+ * and tunnel fields, and adds them to the digest. Reloading is safe, because a CPU never reorders two loads from the
+ * same address.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -209,7 +214,10 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 	return xdp_send(context->ingress_ifindex, route->hop);
 }
 
-/* Returns the digest for flow_is_unchanged(), computed from the outer addresses of an encapsulated frame. */
+/*
+ * XORs the outer IP addresses of an encapsulated frame into one value. flow_is_unchanged() uses that value as a data
+ * dependency, to keep the CPU from reordering loads.
+ */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {
 	const struct iphdr *ip4 = frame + ETH_HLEN;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Updates a flow for the SYN-ACK and the ACK of its handshake, in the XDP fast path. The caller has already found the
- * flow. It passes the record's id, and the record's first 8 bytes ("word") as they were at the lookup.
+ * flow. It passes the record's id, and a snapshot of the record's first 8 bytes ("word").
  *
- * fast_syn.h lists the cases in which a SYN needs the slow path. The SYN-ACK and the ACK need the slow path in the same
- * cases, except for :hairpin.
+ * Some features need the slow path for the whole handshake; fast_syn.h lists them. With :hairpin, only the SYN needs
+ * the slow path.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -12,8 +12,8 @@
 #include "fast_syn.h"
 
 /*
- * Describes a lock-free read of a flow record. The values that were read are valid as long as "word" (the record's
- * first 8 bytes) and "inserts" (the bucket's insert count) are unchanged in the table.
+ * The state of a lock-free read of a flow record. It holds snapshots of the record's first 8 bytes ("word") and of the
+ * bucket's insert count ("inserts"). If either value changes in the table, the read is invalid.
  */
 struct unlocked_read {
 	struct flow_bucket *bucket;
@@ -61,8 +61,10 @@ static __always_inline bool is_sole_record(const struct unlocked_read *read, __u
 }
 
 /*
- * Fills in *packet, and returns the frame. Returns NULL if the packet needs the slow path or no longer matches the
- * record. Since the lookup, another CPU may have reused the record for a new connection from the same client port.
+ * Parses the packet into *packet, and returns the frame. Returns NULL if the packet needs the slow path.
+ *
+ * Also returns NULL if the packet no longer matches the flow record. That happens if another CPU has reused the record
+ * since the lookup.
  */
 static __always_inline const void *read_matching_packet(const struct unlocked_read *read, hook_context *context,
 							struct packet *packet, enum family family,
@@ -106,7 +108,7 @@ static __always_inline bool find_hop_to_client(struct hop *hop, hook_context *co
 	return !must_defer_to_tc(packet, hop);
 }
 
-/* Records the target's SYN-ACK in the flow. Returns false, and changes nothing, if it needs the slow path. */
+/* Records the target's SYN-ACK in the flow. Returns false, and changes nothing, if the packet needs the slow path. */
 __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u32 family)
 {
 	const struct settings *settings = settings_find();
@@ -168,8 +170,10 @@ static __always_inline bool has_room_for(const struct flow *flow, const struct s
 }
 
 /*
- * Returns a record's first 8 bytes as they are after the handshake. The state machine expects a SYN-ACK before it marks
- * a flow as established. With direct server return, the SYN-ACK bypasses this host, so that event is applied here.
+ * Returns "word", a flow record's first 8 bytes, with the state advanced to FLOW_ESTABLISHED.
+ *
+ * The state machine expects ON_SYN_ACK before ON_CONFIRM. This function applies both events, because with direct server
+ * return this host never sees the SYN-ACK.
  */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {
@@ -223,7 +227,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	__sync_fetch_and_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
-	/* Nothing needs flushing yet. The call only creates the flow's element in the map "totals". */
+	/* Create the flow's element in the map "totals". totals_flush() does that as a side effect. */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;

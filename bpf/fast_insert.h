@@ -25,8 +25,10 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 }
 
 /*
- * Prefetches the flow table bucket that insert_first() will write. Does nothing in full NAT, where choose_first_port()
- * prefetches the bucket together with the source port data, so that the two cache misses overlap.
+ * Prefetches the flow table bucket that insert_first() will write.
+ *
+ * In full NAT, the prefetch is left to choose_first_port(). That function loads the bucket and the NAT port table
+ * together, so that the two cache misses overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
@@ -35,8 +37,8 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Gives the flow one random NAT source port. Returns the set of the port index that this port hashes to, and stores the
- * port's preferred position in *home.
+ * Picks a random NAT source port for the flow. Returns the hash bucket (struct port_set) in which the port must be
+ * reserved, and stores the port's preferred slot in *home.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
 							  const struct settings *settings)
@@ -56,7 +58,10 @@ static __always_inline struct port_set *choose_first_port(struct flow_entry *ent
 	return set;
 }
 
-/* Inserts the first flow of a client address and port. In full NAT, also reserves the flow's source port. */
+/*
+ * Inserts a flow, provided that no other flow has the same client address and port. In full NAT, also reserves the
+ * flow's source port.
+ */
 static __always_inline enum first_insert insert_first(struct flow_entry *entry, const struct settings *settings)
 {
 	const struct flow *flow = &entry->flow;
@@ -87,8 +92,8 @@ static __always_inline enum first_insert insert_first(struct flow_entry *entry, 
 }
 
 /*
- * Hands the packet and its new flow, both in *scratch, to the slow path, which searches for a free NAT source port and
- * then inserts the flow.
+ * Hands a new flow over to the slow path, which finds a free NAT source port and inserts the flow. The packet and the
+ * flow must already be in *scratch.
  */
 static __always_inline int continue_with_port_search(struct scratch *scratch, const struct service *service)
 {

@@ -56,7 +56,7 @@ static __always_inline struct short_key short_key_of(struct packet *packet, cons
 						(struct short_key){ .client = destination, .end = source | kind };
 }
 
-/* Compares the full IPv6 addresses after a short key has matched. A short key holds only 32 bits per address. */
+/* Compares a packet's full IPv6 addresses with the flow's. The initial lookup compares only 32-bit hashes of them. */
 static __always_inline bool match_full_addresses(const struct flow *flow, const struct packet *packet,
 						 const void *frame, enum direction direction)
 {

@@ -38,8 +38,9 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 }
 
 /*
- * Whether XDP may handle this frame. Call this before changing a flow or sending the packet, but after the flow lookup,
- * so that the check runs while the CPU waits for the flow's record.
+ * Whether XDP may handle this frame. The caller must check this before it changes a flow or sends the packet.
+ *
+ * For speed, call it after the flow lookup. The check then overlaps with the cache miss on the flow's record.
  */
 static __always_inline bool is_for_xdp(hook_context *context, struct packet *packet, const void *frame,
 				       bool may_be_partial, const struct settings *settings)
@@ -77,7 +78,7 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 		result = forward_datagram(context, packet->family);
 		if (result != FAST_FLOW)
 			return result;
-		frame = frame_of(context, packet->family); /* the verifier assumes that the call has moved the frame */
+		frame = frame_of(context, packet->family); /* forward_datagram() invalidates packet pointers */
 		if (!frame)
 			return SLOW_PATH;
 		packet->tcp_flags = 0;
@@ -106,8 +107,8 @@ static __always_inline int forward_request(hook_context *context, struct packet 
 }
 
 /*
- * Finds the flow of a target's packet, unless the packet has a FIN or an RST. "may_be_full_nat" says whether its
- * destination could be a NAT source address.
+ * Finds the flow of a target's packet. Returns false for a FIN or an RST. Set "may_be_full_nat" if the packet could be
+ * addressed to one of Weir's NAT source addresses.
  */
 static __always_inline bool find_reply(struct found_flow *found, struct packet *packet, const void *frame,
 				       bool may_be_full_nat, const struct settings *settings)
@@ -148,8 +149,8 @@ static __always_inline int fast_path(hook_context *context, void *frame, enum fa
 	bool may_be_ours;
 
 	/*
-	 * may_be_request() and may_be_for_source() would each call cannot_be_vip(). The code below does the work of
-	 * both with only one call.
+	 * Classify the packet as a client's request or a target's reply. This code duplicates may_be_request() and
+	 * may_be_for_source(), so that cannot_be_vip() runs only once.
 	 */
 	reread(&packet, frame);
 	may_be_ours = !cannot_be_vip(settings, packet.key.destination);

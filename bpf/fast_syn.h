@@ -35,8 +35,8 @@ static __always_inline const void *read_opening_packet(hook_context *context, st
 	if (!is_in_first_buffer(context, packet, frame))
 		return NULL;
 	/*
-	 * If a packet to a listener has a source port that a target uses, it could be a client's request or a target's
-	 * reply. Leave such a packet to the slow path, which checks both possibilities.
+	 * Leave an ambiguous packet to the slow path. If a packet goes to a listener's port and comes from a target's
+	 * port, it could be either a request or a reply.
 	 */
 	return direction == DIRECTION_FORWARD && from_target_port(&packet->key) ? NULL : frame;
 }
@@ -97,9 +97,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket now, so that the memory read overlaps with the listener lookup. A nonzero
-	 * port_sets means that full NAT is in use. The prefetch then depends on the listener's mode, so it must wait
-	 * until the listener is known.
+	 * If full NAT is not in use (port_sets is 0), prefetch the flow's bucket now, to overlap with the listener
+	 * lookup. Otherwise the prefetch happens later, because it depends on the listener's mode.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

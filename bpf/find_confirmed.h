@@ -31,7 +31,10 @@ __noinline int confirmed_lookup(struct scratch *scratch, enum direction directio
 	return flow_search(entry, direction, CONFIRMED);
 }
 
-/* Fills scratch->rewrite from the flow with this id. Returns false if another flow has replaced it since the lookup. */
+/*
+ * Fills scratch->rewrite from the flow record with this id. Returns false if the record has been reused since the
+ * lookup.
+ */
 __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction direction)
 {
 	const struct flow_bucket *bucket = bucket_of(id);

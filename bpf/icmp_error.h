@@ -205,8 +205,10 @@ static __always_inline enum step icmp_find_flow(hook_context *context, struct sc
 }
 
 /*
- * Ingress and egress each get their own inlined copy of icmp_find_flow(). Only ingress selects a target, so the
- * compiler drops the target selection code from the egress copy, and the verifier need not check it there.
+ * Finds the flow of an ICMP error at ingress.
+ *
+ * Egress has a separate function, because it never selects a target. The compiler can thus omit target selection from
+ * the egress program, which saves work for the BPF verifier.
  */
 __noinline enum step icmp_find_at_ingress(hook_context *context, struct scratch *scratch)
 {

@@ -20,11 +20,11 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
- * after a reload, or after a change of the host's address.
+ * Whether the flow records "stored" and "fresh" translate packets in the same way. "stored" can be outdated after a
+ * reload, or after this host's address has changed.
  *
- * This function compares the actual source NAT addresses, not the field flow.source. Two different values of that field
- * can stand for the same address; see is_own_vip().
+ * NAT source addresses are compared with source_word(), because flow.source can encode one address in two ways; see
+ * is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -67,8 +67,8 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
 	/*
-	 * remove_duplicate() needs the flow_word() of the old record. The new record has the same client and state, so
-	 * its flow_word() is the same.
+	 * Remove the old record. remove_duplicate() expects the old record's client and state, packed by flow_word().
+	 * The new record has the same client and state, so take them from there.
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
@@ -102,9 +102,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * If the datagram is too large, Weir splits it into fragments (see output/fragmentation.h). Each fragment then
-	 * passes through this function like a new packet. The rate limits are checked and the flow record is inserted
-	 * at that time, so skip both steps now.
+	 * Skip the rate limits and the flow record if Weir must fragment this datagram (see output/fragmentation.h).
+	 * Both are handled later, when the fragments pass through this function.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

@@ -276,8 +276,10 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Call this function when there is no other target to try. If the current target has refused the SYN with an RST, this
- * function ends the flow's retries. Weir then stops hiding the target's RSTs, so the client gets the next one.
+ * Stops retrying a refused SYN, because no other target is left to try. During retries, Weir hides the target's RSTs
+ * from the client. After this call, the next RST reaches the client.
+ *
+ * Does nothing if the target has not refused the SYN.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

@@ -145,10 +145,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Stores "reason" in the trace if the packet counter for that reason has changed since the last call.
+ * Stores "reason" in the trace if that reason's packet counter has changed since the last call.
  *
- * This is how the tracer learns the reason for a verdict: it compares all counters before and after the packet is
- * handled. Recording the reason where the packet is counted would slow down untraced packets.
+ * The tracer calls this function for every reason code, before and after a packet is handled. The counter that has
+ * changed shows what happened to the packet. This indirect method adds no cost for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -226,7 +226,10 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	    !trace_identify(scratch, hook == TRACE_EGRESS) || !trace_matches(false))
 		return false;
 	tracing->trace.length_in = 0;
-	/* If the limit of traces per second is reached, do not copy the packet. trace_end() counts it as omitted. */
+	/*
+	 * Skip the copy if the trace rate limit is reached. Still set is_active, so that trace_end() counts the packet
+	 * as omitted.
+	 */
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
 		return tracing->is_active = true;
 	trace_sample_reasons();

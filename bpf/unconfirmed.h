@@ -34,11 +34,10 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet matches this half-open flow only by accident.
+ * Whether a target's packet matches this half-open flow, but really belongs to a direct connection that bypasses the
+ * VIP. That can happen if the client uses the same source port for both connections.
  *
- * That happens if a client connects to the VIP and also directly to the target, both from the same source port. The
- * target's packets then have the same addresses and ports on both connections. If this packet belongs to the direct
- * connection, the flow is marked, so that the client's retransmitted SYN goes to another target.
+ * If so, this function marks the flow, so that the client's retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -62,9 +61,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * During an upgrade, a target's reply may match no flow, because its flow has not been copied from the old flow table
- * yet. Returns whether this packet may be such a reply. If so, the packet must not reach the kernel. The kernel has no
- * socket for it and would answer with an RST.
+ * Whether this packet may be a target's reply whose flow has not been copied to the new flow table yet, during an
+ * upgrade. Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -103,11 +101,11 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * A client's packet may match both this half-open flow and the replica of a peer's flow. Returns whether the packet
- * belongs to the half-open flow.
+ * Decides between a half-open flow and the replica of a peer's flow, if a client's packet matches both. Returns true
+ * for the half-open flow.
  *
- * The replica wins if this node created the half-open flow mid-stream, without seeing a SYN. In that case this node has
- * only guessed the target from a hash, whereas the replica has the real target.
+ * Returns false if this node created the half-open flow without seeing a SYN. The target of such a flow is only a
+ * guess, whereas the replica has the real target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -162,10 +160,10 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 }
 
 /*
- * Looks up the listener for a client's packet, and then a matching replicated or half-open flow.
+ * Finds the listener for a client's packet, and then looks for a matching replica or half-open flow.
  *
- * A SYN or a datagram that matches a listener goes on to open a flow. It skips the half-open lookup here, because
- * record_insert() detects an existing flow anyway.
+ * The half-open lookup is skipped for a SYN or UDP datagram that has a listener. Such a packet tries to insert a new
+ * flow, and record_insert() detects an existing flow at that point.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -253,9 +251,10 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Handles a reply that did not arrive on the interface that leads to the target (the reverse path check failed). The
- * reply may be forged, so the flow stays half open. But the reply may also be genuine, so the flow gets the longer
- * timeout of an established flow. An attacker cannot use this timeout to fill the flow table, because half-open flows
+ * Handles a target's reply that arrived on the wrong interface (it failed the reverse path check).
+ *
+ * The flow stays half open, because the reply may be forged. In case the reply is genuine, the flow's timeout is
+ * extended to that of an established flow. This does not help an attacker fill the flow table, because half-open flows
  * can always be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
@@ -335,7 +334,10 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 		close_unconfirmed(context, scratch, &closing);
 		word = flow_next(word, closing.event, closing.flags);
 	} else if (is_closed_unseen(&entry->flow, word)) {
-		/* The client has sent a FIN. DSR hides the target's FIN, so assume that the target has sent one too. */
+		/*
+		 * The client has sent a FIN. Record a FIN for the target too, because Weir never sees the target's
+		 * packets in direct server return.
+		 */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);
 	}
 	result = confirm_by_packet(entry, word);

@@ -57,11 +57,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the TCP flows in the NAT modes have reached the high watermark, which is three quarters of the table. From
- * then on, a client's RST makes its flow expire early, even though the RST may be forged.
+ * Whether NAT and full NAT TCP flows fill at least three quarters of the table (the high watermark). If so, Weir
+ * expires a flow early after a client's RST, even though the RST may be forged.
  *
- * UDP and direct server return flows do not count toward the watermark, because an attacker can forge them. The
- * attacker could otherwise fill the table, and so make forged RSTs effective.
+ * UDP and direct server return flows (expiry->datagrams) are not counted. An attacker could forge such flows to reach
+ * the watermark, and then end real connections with forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -69,13 +69,14 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table.
+ * Returns how long an idle flow stays in the table. The result is usually one of three values.
  *
- * Normally that is the retention time (RFC 5382, RFC 4787). The flow outlives its idle timeout because the target may
- * still answer. If the table is filling up, the flow stays only for the idle timeout.
+ * The long retention time (RFC 5382, RFC 4787) is the default, because the target may still answer.
  *
- * A client's RST may be forged, so it only shortens the time to the idle timeout. But if the table is above its high
- * watermark, an RST shortens the time further, to the closing timeout.
+ * The shorter idle timeout applies if the table is filling up, or if the client has sent an RST. The RST does not end
+ * the flow, because it may be forged.
+ *
+ * The closing timeout is the shortest. It applies after a client's RST if the table is above its high watermark.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -89,11 +90,11 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client of a direct server return (DSR) flow has sent a FIN. Weir cannot see the target's FIN, so the flow
-	 * normally stays for the idle timeout.
+	 * In direct server return (DSR), Weir sees only the client's FIN, so it keeps a closing flow for the full idle
+	 * timeout.
 	 *
-	 * Use the short closing timeout once UDP and DSR flows (expiry->datagrams) fill a quarter of the table. The
-	 * high watermark is three quarters of the table, so high_watermark / 3 is one quarter.
+	 * Use the short closing timeout instead if UDP and DSR flows (expiry->datagrams) fill a quarter of the table.
+	 * high_watermark / 3 equals that quarter.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -118,10 +119,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * No failure is reported if the flag ANSWERED_UNPROVEN is set. The flag means that a reply arrived on an unexpected
- * interface, so the target may have answered.
- *
- * Direct server return is an exception. All its flows start with this flag, so the flag says nothing about a reply.
+ * Returns false if the target may have answered on an unexpected interface (ANSWERED_UNPROVEN). That flag is ignored
+ * for direct server return, where it is always set.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -150,8 +149,8 @@ __noinline bool load_if_failed(__u32 id)
 }
 
 /*
- * Frees a half-open flow that has timed out. An incomplete handshake counts as a timeout of the target, but only if no
- * flag is set in flow->answered. Direct server return flows start with a flag set, so they are not counted.
+ * Frees a half-open flow that has timed out. If the handshake was incomplete and flow->answered is 0, also counts a
+ * timeout for the target. For direct server return, flow->answered is never 0, so no timeout is counted.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -203,21 +202,20 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * When a flow closes, track_close() first updates the timestamp flow->seen, and then the state. load_after()
-	 * makes us read the timestamp after the state ("word"). Otherwise we could combine the short timeout of a
-	 * closing flow with an old timestamp.
+	 * Read the timestamp flow->seen after the state ("word"); track_close() writes them in the opposite order.
+	 * Otherwise a flow that has just closed could appear with an old timestamp, and expire too early.
 	 *
-	 * Read the timestamp only once, and pass it on to record_free(). If a packet has updated flow->seen by then,
-	 * record_free() notices the change and keeps the record.
+	 * Read the timestamp only once. record_free() later compares it with flow->seen, and keeps the flow if a packet
+	 * has arrived in between.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * With direct server return (DSR), Weir never sees the target's answer, so has_timed_out() gives a
-		 * half-open flow the long idle timeout. If the client has sent only a SYN, apply the shorter SYN
-		 * timeout instead.
+		 * Expire the half-open flow if it has timed out. Direct server return (DSR) needs a separate test for
+		 * the SYN timeout. has_timed_out() always applies the long idle timeout to DSR flows, because Weir
+		 * cannot see the target's answers.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -234,8 +232,8 @@ __noinline int flow_examine(__u32 id)
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
 			/*
-			 * The flow is active. Undo the idle mark, in case an earlier scan set it just as a packet
-			 * arrived.
+			 * The flow has had a recent packet, so mark it as active. An earlier scan may have raced with
+			 * that packet and wrongly marked the flow as idle.
 			 */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
@@ -249,12 +247,14 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for a flow, if a probe is due and may_send is true. Returns whether it
- * asked. Open flows are probed, and so are flows that Weir has aborted (see deleted.h). The probes end when the
- * endpoints answer or the retry limit is reached.
+ * Asks user space to send a TCP keepalive probe for a flow, if a probe is due and may_send is true. Returns whether a
+ * probe was requested.
  *
- * "mark" is true while user space wants all flows probed (ORDER_PROBE_ALL). An open flow then gets a new series of
- * probes if it has been idle for a second.
+ * Only open flows and aborted flows (see deleted.h) are probed. Probing stops when the endpoints answer or the retry
+ * limit is reached.
+ *
+ * If "mark" is true, probing restarts for an open flow that has been idle for a second. The command ORDER_PROBE_ALL
+ * uses this.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -312,11 +312,10 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Limit the flow's age (now - created) to MAX_AGE, so that it cannot wrap around.
+		 * Cap the flow's age at MAX_AGE, so that the age cannot wrap around.
 		 *
-		 * Another CPU may have created the flow after "now" was read. The age would then be slightly negative,
-		 * which is a huge unsigned number. To keep the age positive, add one second (hz) to both sides of the
-		 * comparison.
+		 * Both sides of the comparison include one extra second (hz). This prevents an unsigned underflow if
+		 * another CPU created the flow just after "now" was read.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

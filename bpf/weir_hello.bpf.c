@@ -66,8 +66,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 /*
  * Sends the error response for a packet that balance() could not forward.
  *
- * One case is special: the packet is a SYN that SNI routing itself generated to connect to the target. The client is
- * already connected to this host at that point. So this function sends the client an RST for that connection.
+ * If the packet is Weir's own SYN to a target (SNI routing), the client has already completed its handshake with Weir.
+ * In that case, this function resets the client's connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -173,8 +173,8 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
 		/*
-		 * The listener has no SNI routes now, but it may have had some until a recent configuration change. SNI
-		 * routing may then have left a half-open flow for this client address and port. Delete that flow.
+		 * Remove any half-open flow for this client address and port. Such a flow can be left over from SNI
+		 * routing if the listener's SNI routes were removed recently.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;

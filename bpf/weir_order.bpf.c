@@ -99,8 +99,8 @@ __noinline bool order_run(__u32 index)
 		return true;
 	}
 	/*
-	 * ORDER_PUT stores a peer's flow, which is usually not in the table yet. Scan the tags (short hashes) of the
-	 * flow's bucket once. If no tag matches, the two lookups that follow can skip their search.
+	 * An optimization for ORDER_PUT, which stores a peer's flow. That flow is usually not in the table yet. One
+	 * scan of the bucket's tags (short hashes) can prove this, so that later lookups return at once.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);

@@ -70,8 +70,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello. On arm64, kernels before 6.0 do not allow tail
- * calls in a program that has subprograms. To detect 6.0 or later, the code tests for a BPF helper that 6.0 added.
+ * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello.
+ *
+ * The call is skipped on arm64 before Linux 6.0, which cannot combine tail calls with BPF subprograms. The test for the
+ * syncookie helper is only a version check: Linux 6.0 added that helper.
  */
 static __always_inline int hand_over(hook_context *context)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that describe the configuration and the host. User space (the thread of the Java class Engine) writes these
- * maps, unless a map's comment names another writer. See maps.h for the conventions.
+ * The maps that describe the configuration and the host. User space writes these maps, unless a map's comment names
+ * another writer. In user space, the Engine thread does the writing. See maps.h for the conventions.
  */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H
@@ -108,8 +108,8 @@ struct {
 } links SEC(".maps");
 
 /*
- * The interfaces that no longer have listeners. Weir's programs stay attached to them only to serve existing
- * connections.
+ * The interfaces on which Weir no longer accepts new connections. The BPF programs stay attached to these interfaces to
+ * serve existing connections.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -155,8 +155,10 @@ struct {
 } own_addresses SEC(".maps");
 
 /*
- * The next three maps are for the firewall in output/guard.h. They hold the targets' addresses, the client-facing
- * interfaces, and the pinholes that let replies through to targets. The data path writes the pinholes.
+ * The IP addresses of the targets. The firewall in output/guard.h blocks direct access to these addresses.
+ *
+ * The firewall also uses the two maps that follow. "client_links" lists the client-facing interfaces. "invitations"
+ * holds temporary rules that let replies through to targets, and is written by the data path.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -190,10 +192,10 @@ struct {
 } settings SEC(".maps");
 
 /*
- * The MAC addresses of the other servers behind a direct server return VIP. User space fills this map only if this host
- * is itself one of the VIP's servers.
+ * The MAC addresses of other backend servers, for direct server return. User space fills this map only if this host is
+ * both a load balancer and a backend server for the same VIP.
  *
- * Weir may run on those servers too. A packet from one of their MACs has already been load-balanced, so this host must
+ * The other servers may run Weir too. A packet from one of their MACs has already been load-balanced, so this host must
  * not balance it again. See is_for_own_server() in endpoint.h.
  */
 struct {

@@ -55,8 +55,10 @@ struct failure {
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * Remembers a recently counted connection failure, so that the client's retransmissions are not counted again.
- * flow/late_replica.h also uses it, to remember when an unknown connection was first seen.
+ * A timestamp for a connection, which is identified by its hash. It records that the connection's failure was counted,
+ * so that retransmissions are not counted again.
+ *
+ * flow/late_replica.h uses the same struct to record when an unknown connection was first seen.
  */
 struct failure_mark {
 	__u32 hash;
@@ -75,9 +77,11 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Indices in the maps "budgets" (the rate limits for reports) and "omitted" (the counts of dropped reports). The first
- * indices are the values of enum failure_kind. Each kind has its own limit, so that a flood of one kind does not
- * suppress the reports of another.
+ * Identifies a rate limit for reports. Packet traces have one limit, and each enum failure_kind has its own. So a flood
+ * of one kind of report does not suppress the others.
+ *
+ * The number is an index in the maps "budgets" and "omitted". Numbers below FAILURE_KINDS are values of enum
+ * failure_kind.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -131,8 +135,9 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * A copy of the counters in the map "verdicts" (low 32 bits), taken before the packet is handled. There is one
-	 * counter for each enum reason. Afterwards, the counter that has changed gives the packet's reason.
+	 * A snapshot of the map "verdicts", which has one counter per enum reason. The tracer saves the low 32 bits of
+	 * each counter before the packet is handled. Afterwards, it finds the packet's reason by checking which counter
+	 * has changed.
 	 *
 	 * "| 1" makes the array's length odd, so that the struct needs no padding.
 	 */
@@ -147,7 +152,7 @@ enum choice_by {
 	BY_STORED = 2,
 	BY_TURN = 3,
 	BY_LOAD = 4,
-	BY_RECORD = 5, /* the connection reuses the target of the previous connection from the same client port */
+	BY_RECORD = 5, /* the target is taken from an existing flow record */
 	BY_DATAGRAM = 6, /* each datagram selects its own target */
 };
 
@@ -160,16 +165,16 @@ struct question {
 	struct sni_key name;
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
-	__u16 reason;	   /* an enum reason: why the connection is refused, or else how its packet is sent */
+	__u16 reason;	   /* the enum reason that Weir would count for the packet */
 	/*
-	 * True if the connection in "ends" has already ended. The target in "ends" is then the one that a new
-	 * connection from the same client port would get.
+	 * True if the queried connection has a flow record, but has already ended. "weir explain" then predicts the
+	 * target for a new connection from the same client port.
 	 */
 	__u16 is_over;
-	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
+	__u32 group_offset; /* the start of the target group's Maglev table in the map "slots" */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* age, idle, state and owner describe the connection's flow record, if it has one */
+	__u32 age;	   /* the age of the connection's flow in jiffies, if the flow exists */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;

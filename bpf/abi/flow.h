@@ -20,27 +20,26 @@ enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
 	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
-	FLOW_PICKED_UP = 3,	 /* first seen mid-stream (without a SYN), and not yet confirmed */
+	FLOW_PICKED_UP = 3,	 /* half open: the connection was first seen mid-stream, without a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
 	FLOW_ESTABLISHED = 5,	 /* confirmed (for example by a TCP handshake), and neither closed nor timed out */
-	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
+	FLOW_CLOSING = 6,	 /* was established; both ends have closed, or the target has sent an RST */
 	FLOW_REPLACED = 7,	 /* the flow has ended, and the expiry timer will free its record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
-	FLOW_PICKED_UP_FIN = 9,	 /* first seen mid-stream, and not yet confirmed; the client has sent a FIN */
+	FLOW_PICKED_UP_FIN = 9,	 /* the connection was first seen mid-stream, and the client has sent a FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
 	/* A confirmed flow whose idle timeout has passed. Its record is kept only while the table has room. */
 	FLOW_SILENT = 11,
 	/*
-	 * The flow is ready to be confirmed (for example, its TCP handshake is complete), but the table has no room for
-	 * another confirmed flow. The flow therefore stays half open and can be evicted. Ordinary half-open flows are
-	 * evicted before flows in this state.
+	 * A valid connection that could not become FLOW_ESTABLISHED, because the flow table was full. Weir forwards its
+	 * packets, but treats it as half open, so it can be evicted. Ordinary half-open flows are evicted first.
 	 */
 	FLOW_GUEST = 12,
-	/* Like FLOW_GUEST (still half open because the table was full), but the target has sent a FIN. */
+	/* The state after FLOW_GUEST, entered when the target sends a FIN. The flow can still be evicted. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
-	 * translate the target's replies, and is never confirmed.
+	 * translate the target's replies. It never becomes FLOW_ESTABLISHED.
 	 */
 	FLOW_PER_DATAGRAM = 14,
 };
@@ -51,7 +50,7 @@ enum flow_flag {
 	FLOW_FIN_TARGET = 2,
 	FLOW_RESET = 4,		    /* either end has sent an RST */
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
-	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
+	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
 	 * This node has taken the flow over from a peer. The flag appears in two places:
 	 * - In an EVENT_OPENED event, it tells user space that the connection is not new.
@@ -60,8 +59,8 @@ enum flow_flag {
 	 */
 	FLOW_PROMOTED = 32,
 	/*
-	 * The client has begun a new connection from this flow's port. The new connection is tracked in a separate,
-	 * half-open flow record.
+	 * The client is reconnecting from the same source port. A separate, half-open flow record tracks the new
+	 * connection.
 	 */
 	FLOW_REOPENING = 64,
 	FLOW_TIMED_OUT = 128, /* set with FLOW_DELETED if the connection was reset for being idle (:on-idle :reset) */
@@ -117,8 +116,8 @@ WEIR_ASSERT_SIZE(struct tunnel, 4);
  * The record of a flow, for both directions. It fills one cache line. Its first eight bytes are read and changed as one
  * 64-bit word, see flow/word.h.
  *
- * An IPv6 address does not fit in a 32-bit address field. The field holds the XOR of the four words of the address, and
- * the full address is in the next cache line (struct flow_addresses).
+ * The address fields have only 32 bits. For IPv6, each field holds a hash of the address: the XOR of its four words.
+ * The full addresses are in the next cache line (struct flow_addresses).
  */
 struct flow {
 	__be32 client;
@@ -138,8 +137,8 @@ struct flow {
 	 */
 	__u32 seen;
 	/*
-	 * When the flow began. The field is set to the current time again when the PROXY header is sent, and when a TCP
-	 * flow completes its handshake.
+	 * The flow's start time. For TCP, Weir resets it to the current time when the handshake completes, and also
+	 * when it sends a PROXY header.
 	 */
 	__u32 created;
 	union {
@@ -150,12 +149,12 @@ struct flow {
 		 * mode/splice.h.
 		 */
 		__u32 sequence_offset;
-		/* For UDP, when the flow's target was last checked for being unhealthy, removed or drained. */
+		/* For UDP, when Weir last checked that the flow's target is still usable. */
 		__u32 target_checked;
-		__u32 udp_timeout;     /* for unconfirmed UDP flows, the proxy's idle timeout (0 for the global one) */
+		__u32 udp_timeout;     /* the idle timeout of a half-open UDP flow; 0: use the global timeout */
 		/*
-		 * In the state FLOW_SYN_SENT, this field records how many more targets the SYN may be sent to, and
-		 * which targets were already tried; see flow/retry.h. Direct server return (MODE_DSR) does not use it.
+		 * The state of SYN retries: the number of retries left, and the targets already tried; see
+		 * flow/retry.h. Valid only in FLOW_SYN_SENT, and unused with direct server return.
 		 */
 		__u32 retries;
 	};
@@ -164,8 +163,8 @@ struct flow {
 		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
 		__u8 owner;
 		/*
-		 * The state of the TCP keepalive probes, see flow/probe.h. Confirmed flows use this field, and so do
-		 * flows that an operator has deleted. It is 0 for a half-open flow.
+		 * The state of the TCP keepalive probes, see flow/probe.h. The field is 0 while the flow is half open.
+		 * It stays in use after an operator deletes the flow.
 		 */
 		__u8 probes;
 	};
@@ -182,8 +181,8 @@ struct flow {
 		 * The packet and byte counts of an established flow. They are moved to the map "totals" before they can
 		 * overflow; see flow/totals.h.
 		 *
-		 * Nothing is counted here during the handshake. So a flow with a PROXY header borrows the upper 32 bits
-		 * during that time, to store the sequence number of the client's first byte.
+		 * During the handshake, the PROXY protocol code uses this field instead. It stores the sequence number
+		 * of the client's first byte in the upper 32 bits.
 		 */
 		__u64 recent_totals;
 		/* In FLOW_SYN_SENT, the time of the client's SYN in microseconds, or 0 if it was not measured. */
@@ -195,15 +194,17 @@ struct flow {
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
 	/*
-	 * In full NAT, selects the address that replaces the client's address: either SOURCE_VIP (use the VIP) or an
-	 * index in the map "sources". With MODE_DSR, the value is always SOURCE_VIP. In other modes, it is 0.
+	 * The source address for full NAT, as an index in the map "sources". The special value SOURCE_VIP selects the
+	 * flow's VIP.
+	 *
+	 * Other modes store a constant here: 0 for plain NAT, and SOURCE_VIP for direct server return.
 	 */
 	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
 	/*
-	 * While the flow is half open, this field holds the ANSWERED_* bits below. After a flow with a PROXY header is
-	 * confirmed, the field holds the GUARD_* bits of mode/proxy_guard.h.
+	 * Flags that record what happened during the handshake (ANSWERED_*). After the handshake, a flow that uses the
+	 * PROXY protocol reuses this field for the GUARD_* flags of mode/proxy_guard.h.
 	 */
 	__u8 answered;
 	/*
@@ -226,19 +227,19 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * This bit is set if the flow collides with a direct connection: the client is already connected to the target's own
- * address from the same source port (see flow/direct.h). Weir then sends the retransmitted SYN to another target.
+ * Set if the client already has a connection that bypasses the VIP, from the same source port to the same target (see
+ * flow/direct.h). The two connections would collide, so Weir sends the retransmitted SYN to another target.
  */
 #define ANSWERED_DIRECT 2
 /*
- * Full NAT only: the client has sent an RST during the handshake. The flow survives this first RST, which may be meant
- * for an old connection that the target still has on the same NAT port. See full_nat_outlives_reset() in
- * mode/full_nat.h.
+ * Set if the client has sent an RST during a full NAT handshake. Weir keeps the flow after the first such RST. The
+ * target may still have an old connection on the same NAT port, and the RST may be meant for that connection. See
+ * full_nat_outlives_reset() in mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
-#define ANSWERED_DELIVERED 32 /* MODE_SPLICED: the target has acknowledged the PROXY header, but not yet the client's buffered bytes */
+#define ANSWERED_DELIVERED 32 /* SNI routing: so far, the target has acknowledged only the PROXY header */
 
 /* Bits of flow.probes. */
 #define PROBES_LEFT 3	    /* a mask for the number of keepalive probes that may still be sent */
@@ -247,8 +248,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
 	/*
-	 * Always 0. These bytes are where a struct flow has its state, and state 0 means "free". So a lookup that
-	 * mistakes this struct for a flow record skips it.
+	 * Always 0, so that lookups do not mistake this struct for a flow record. This field overlaps the state field
+	 * of struct flow, and state 0 means "free".
 	 */
 	__u64 none;
 	__be32 client[4];
@@ -270,7 +271,7 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: the position is free */
 	__u16 lru_clock;	    /* the highest value in lru_stamp so far */
-	__u8 inserts;		    /* incremented by each insertion, so that lock-free readers can detect one */
+	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
 	__u8 overflowed;	    /* nonzero if some flows did not fit into this bucket and were stored in the next bucket */
 	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
@@ -309,8 +310,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * An address of this host in the VIP's address family. If the VIP is IPv4 and the target IPv6, or vice versa,
-	 * the target sees this address as the health check's source, instead of "source". Otherwise it is unused.
+	 * The source address that the target sees for the health check. It is an address of this host in the VIP's
+	 * family. This field is used only if the VIP and the target have different address families.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -27,9 +27,10 @@ struct {
 } flows SEC(".maps");
 
 /*
- * Holds the port index, which finds a flow by its NAT source port (see flow/port_index.h). This is a map of maps with
- * one element, so that user space can create the index later, once a listener needs source NAT. That saves memory on
- * hosts without source NAT. Writers: user space for this outer map, and the data path for the index.
+ * Holds the port index, a table that finds a flow by its NAT source port (see flow/port_index.h).
+ *
+ * The index is the only element of this map of maps. To save memory, user space creates the index only when a listener
+ * needs source NAT. The data path writes the entries of the index.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -74,9 +75,8 @@ struct {
 } expiry_state SEC(".maps");
 
 /*
- * Direct connections, see flow/direct.h. A direct connection passes through this host, but the client connects to a
- * target's own address instead of a VIP. The key has the addresses and ports of the target's replies. Writer: data
- * path.
+ * Tracks connections that pass through this host to a target's own address instead of a VIP; see flow/direct.h. The key
+ * is the connection's 5-tuple in the reply direction. Writer: data path.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

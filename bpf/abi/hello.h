@@ -23,11 +23,10 @@ WEIR_ASSERT_SIZE(struct sni_key, 264);
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * No SNI route applies to the outcomes from HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE. The target is then chosen by the
- * client's address, or taken from the default group.
+ * If no SNI route matches, Weir chooses the target group by the client's address, or uses the default group.
  *
- * The listener flag SERVICE_REJECT_UNNAMED changes this for the outcomes from HELLO_UNREADABLE to HELLO_INCOMPLETE: the
- * connection is reset instead.
+ * A listener with SERVICE_REJECT_UNNAMED resets the connection if the ClientHello cannot be read. This applies to
+ * HELLO_UNREADABLE, HELLO_NOT_TLS, HELLO_SILENT and HELLO_INCOMPLETE.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -56,7 +55,7 @@ WEIR_ASSERT_SIZE(struct hello_counts, 72);
  */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the veth interface through which the timer packet loops; 0: none */
+	__u32 interface; /* the veth interface that drives SNI timeouts, see sni/tick.h; 0: none */
 	__u32 ticked;	 /* when the waiting connections were last scanned for timeouts, in jiffies */
 	__u32 cursor;	 /* the next bucket (struct hello_set) of the connection table to scan for timeouts */
 	__u32 pad;
@@ -81,10 +80,10 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset in the received packet, or in hello.bytes when sending buffered data */
+	__u32 from;   /* the payload's offset: in the packet when receiving, in hello.bytes when sending */
 	__u16 window;
 	__u8 flags;
-	__u8 sack;    /* sack, mss and scale hold TCP options, and are used only for a SYN */
+	__u8 sack;    /* true if a SYN has the SACK-permitted option */
 	__u16 mss;
 	__u16 scale;
 };
@@ -126,8 +125,10 @@ WEIR_ASSERT_SIZE(struct span, 4);
 #define HELLO_EXACT_MSS 64
 
 /*
- * A connection whose TLS ClientHello is buffered until its target is known, see sni/bind.h. When Weir is upgraded, each
- * field is copied to the new version's field of the same name. A field that the old version lacks starts as 0.
+ * The state of a connection during SNI routing. Weir buffers the TLS ClientHello here until it has chosen a target; see
+ * sni/bind.h.
+ *
+ * An upgrade copies this struct field by field, matching the fields by name. New fields start as 0.
  */
 struct hello {
 	struct arrival arrival;
@@ -143,16 +144,16 @@ struct hello {
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* bytes already acknowledged to the client, which must therefore reach the target */
+	__u16 owed;	       /* the number of buffered bytes that Weir has acknowledged to the client */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
-	__u16 earlier_target;  /* 1 + the target index of an earlier flow with the same addresses and ports; 0: none */
+	__u16 earlier_target;  /* if the client reuses its port: the old flow's target index plus 1; else 0 */
 	__u8 way;
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
-	__u8 tries;    /* how often the SYN or ClientHello was sent to the target since "stage" last changed */
+	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
-	 * When the connection's timer expires, sni/tick.h injects an empty segment to trigger the timeout handling. It
-	 * repeats this every second until the timeout is handled. This field counts those attempts.
+	 * Counts the attempts to run this connection's timeout handler. sni/tick.h triggers the handler by injecting an
+	 * empty segment, and tries again every second until the handler has run.
 	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
@@ -170,9 +171,9 @@ struct hello_set {
 	__u32 lock;
 	__u16 waiting;			    /* bit n is set if entry n holds a connection that waits for a target */
 	__u16 opened;			    /* counts the connections that have been added to this set */
-	__u16 opened_as[HELLO_WAYS];	    /* for each entry, the value of "opened" when its connection was added */
+	__u16 opened_as[HELLO_WAYS];	    /* each entry's serial number, which is used to find the oldest entry */
 	__u32 hash[HELLO_WAYS];
-	__u32 evicted[HELLO_EVICTED_NOTES]; /* SYN cookies of connections evicted from this set, see eviction_note() */
+	__u32 evicted[HELLO_EVICTED_NOTES]; /* the evicted connections that need an RST, see eviction_note() */
 	__u64 exact_mss[HELLO_EXACT_MSS];   /* a cache of clients' exact MSS values, see exact_mss_slot() */
 };
 WEIR_ASSERT_SIZE(struct hello_set, 1128);
@@ -187,7 +188,7 @@ struct target_options {
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
-	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
+	__u32 mss_lowered; /* when the field "mss" was last lowered */
 	__u32 declines_sack;
 	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */
 };
@@ -200,16 +201,16 @@ struct hello_scratch {
 	struct segment in;  /* the segment that has arrived */
 	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;	    /* "hash" selects a struct hello_set, and "way" is the connection's index in that set */
+	__u32 hash;	    /* the connection's hash, which selects its bucket (struct hello_set) */
 	__u32 way;
-	__u32 proxy;	    /* for a client's packet, "proxy", "flags" and "timeout" are copied from the listener */
+	__u32 proxy;	    /* the ID of the listener's proxy; set for packets from a client */
 	__u32 flags;	    /* enum service_flag */
 	__u32 timeout;	    /* how long to wait for the ClientHello (:hello-timeout-ms), in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
 	__u32 reason;	    /* the enum reason to count if the packet is answered or dropped */
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
-	__u8 has_route;	    /* true if the field "route" holds an SNI route, from which the target is chosen */
+	__u8 has_route;	    /* true if an SNI route has matched; the field "route" then holds it */
 	__u8 reports_mss;   /* true if the client must be told the target's smaller MSS, see report_mss() */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);

@@ -37,9 +37,9 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options that the targets of each proxy accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the array's
- * size, so several proxies can share an element. In that case, Weir offers a TCP option to clients only if the targets
- * of all these proxies accept it.
+ * The TCP options that each proxy's targets accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the array's size.
+ *
+ * Several proxies can map to the same element. The element then holds only the options that all their targets accept.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

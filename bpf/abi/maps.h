@@ -189,7 +189,7 @@ struct {
 	__type(value, struct shadow_state);
 } shadow_state SEC(".maps");
 
-/* The peers that replicate their flows to this node, indexed by flow.owner. Writer: user space. */
+/* The peers that replicate their flows to this node. flow.owner is an index in this array. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SHADOW_OWNERS);
@@ -198,8 +198,8 @@ struct {
 } shadow_owners SEC(".maps");
 
 /*
- * The flow table commands that user space passes to the next run of the BPF program weir_order. The map is small,
- * because packets are delayed while that program runs. Writer: user space.
+ * A batch of flow table commands. User space writes the batch, and the BPF program weir_order executes it. Batches are
+ * small, because packets are delayed while that program runs.
  */
 #define FLOW_ORDERS 128
 struct {

@@ -16,8 +16,8 @@ enum link_flag {
 	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
 	LINK_STACKED = 4, /* the interface is a VLAN device, bridge or bond, stacked on other interfaces */
 	/*
-	 * XDP may mistake a VLAN's frame for an untagged frame on this interface. This flag is set if two conditions
-	 * hold: the NIC strips VLAN tags before XDP runs, and the interface or its bond has VLAN devices.
+	 * Set if the NIC strips VLAN tags before XDP runs, so that tagged frames look untagged. The flag is set only if
+	 * VLANs are configured on the interface or on its bond.
 	 */
 	LINK_UNTAGS = 8,
 	LINK_OURS = 16, /* one of our XDP programs is attached to the interface */
@@ -37,7 +37,7 @@ struct link {
 };
 WEIR_ASSERT_SIZE(struct link, 8);
 
-/* An interface that no longer has listeners. Our programs stay attached to it only to serve existing connections. */
+/* An interface on which Weir no longer accepts new connections, but still forwards existing ones. */
 struct retiring_link {
 	__u32 interface;
 	/*
@@ -52,9 +52,10 @@ struct retiring_link {
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A local MAC is a destination MAC that an interface accepts. An interface may have several, for example the virtual
- * MACs of VRRP. The map key consists of the MAC, followed by the low 16 bits of the interface index. Each MAC is stored
- * a second time with the index ANY_INTERFACE, for lookups that ignore the interface.
+ * A wildcard interface index for the map "local_macs". That map lists the destination MACs that each interface accepts,
+ * including VRRP virtual MACs. A key is the MAC followed by the low 16 bits of the interface index.
+ *
+ * Each MAC is also stored under this wildcard, for lookups that ignore the interface.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -100,12 +101,12 @@ enum settings_flag {
 	SETTINGS_TOTALS = 2, /* count the packets and bytes of each flow */
 	SETTINGS_LIMIT_SOURCES = 4, /* limit the new connections of each client */
 	SETTINGS_LIMIT_TARGETS = 8, /* limit the new connections to each target */
-	SETTINGS_PROVEN_SOURCES = 16, /* with SETTINGS_LIMIT_SOURCES: count only completed handshakes */
-	SETTINGS_PROVEN_TARGETS = 32, /* with SETTINGS_LIMIT_TARGETS: count only completed handshakes */
+	SETTINGS_PROVEN_SOURCES = 16, /* the per-client rate limit counts only completed handshakes */
+	SETTINGS_PROVEN_TARGETS = 32, /* the per-target rate limit counts only completed handshakes */
 	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
 	SETTINGS_PROTECT = 128, /* drop client packets addressed to a target instead of a VIP, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
-	/* Some interface no longer has listeners, and is listed in the map "retiring_links". */
+	/* Set if any interface serves only existing connections. The map "retiring_links" lists these interfaces. */
 	SETTINGS_RETIRING = 512,
 	SETTINGS_ONLY_DSR = 1024, /* all proxies use direct server return, see flow/capacity.h */
 };
@@ -131,8 +132,8 @@ struct settings {
 	__u32 syn_timeout;
 	__u32 closing_timeout;
 	/*
-	 * The maximum number of flows that this node forwards. In addition, the table can hold up to "max_flows" flows
-	 * that are replicated from peers.
+	 * The maximum number of flows that this node forwards. Replicas of peers' flows are counted separately, and
+	 * have a limit of the same size.
 	 */
 	__u32 max_flows;
 	/*
@@ -148,23 +149,24 @@ struct settings {
 	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
 	__u32 replicates;
 	/*
-	 * A 128-bit filter that quickly recognizes packets for other hosts. Each IP address maps to one bit, by the XOR
-	 * of its bytes. A set bit means that the address is certainly not a VIP or a NAT source address. User space
-	 * clears the bits of all current and former VIPs and NAT source addresses.
+	 * A 128-bit filter that quickly rules out destination addresses. An address is hashed to one bit by XORing its
+	 * bytes. If that bit is set, the address is neither a VIP nor a NAT source address.
+	 *
+	 * User space clears the bit of every address that is or was a VIP or a NAT source address.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
 	__u32 target_burst;
-	/* While flows are being copied to other maps, no flow expires before this time. 0: expiry is not paused. */
+	/* Flow expiry is paused until this time; 0: not paused. User space pauses expiry to copy flows to new maps. */
 	__u32 expiry_paused_until;
 	/*
 	 * The number of buckets ("sets") in the hash table that finds a flow by its NAT source port, see
 	 * flow/port_index.h. It is 0 if that table does not exist.
 	 */
 	__u32 port_sets;
-	__u64 ranges;	  /* bit n is set if some listener's port range overlaps the ports from 1024 * n to 1024 * n + 1023 */
+	__u64 ranges;	  /* one bit per block of 1024 ports; set if a listener's port range overlaps the block */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the daemon's network namespace */
 	/* The first port of the range for source NAT. If the range extends past port 65535, it continues at 1024. */
@@ -185,17 +187,17 @@ struct settings {
 	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */
 	__u64 local_macs[LOCAL_MAC_SLOTS];
 	/*
-	 * A hint that tells the fast path which ports may belong to a :per-datagram listener. When such a listener
-	 * receives a datagram, the data path sets bit (destination port % 64). A stale bit is harmless: it costs only a
-	 * lookup of the listener.
+	 * A bitmap of the ports that may have a :per-datagram listener. The fast path uses it as a hint. The data path
+	 * sets bit (port % 64) when such a listener receives a datagram. A stale bit only costs one extra listener
+	 * lookup.
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A hint that tells the fast path which IPv4 listeners have IPv6 targets. The flows of these listeners are
-	 * stored in the IPv6 format, and the hint decides which format a lookup tries first. So a wrong hint only makes
-	 * the lookup a little slower.
+	 * A bitmap of the IPv4 listeners that have IPv6 targets. The data path sets a listener's bit when it translates
+	 * a client's packet to IPv6; see cross_family_bit().
 	 *
-	 * The data path sets a listener's bit (see cross_family_bit()) when it translates a client's packet to IPv6.
+	 * These listeners store their flows as IPv6 records. So if the bit is set, the fast path looks for an IPv6
+	 * record first. A wrong bit only makes the lookup a little slower.
 	 */
 	__u64 cross_family_listeners;
 };
@@ -208,8 +210,10 @@ WEIR_ASSERT_SIZE(struct settings, 312);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of packets in the queue. These are IP fragments, and also TCP segments that wait for the target to
-	 * acknowledge the PROXY header. User space resets the number when it creates the queue.
+	 * The number of packets in the queue. User space resets it when it creates the queue.
+	 *
+	 * Despite its name, the field also counts TCP segments. They wait in the same queue until the target
+	 * acknowledges the PROXY header.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
@@ -224,7 +228,7 @@ enum event_type {
 	EVENT_PROBE_DUE = 4,
 };
 
-/* An event that reports a change in a flow. It holds the client's address and the VIP, and the target's index. */
+/* An event that reports a change in a flow to user space. The flow's target is identified by its index. */
 struct event {
 	__u64 time; /* the time of the report, in nanoseconds of the monotonic clock */
 	__u64 packets[2];
@@ -261,7 +265,10 @@ struct expiry {
 	struct bpf_timer timer;
 	/* The number of this node's own flows. A flow is counted from when it is established until it is freed. */
 	__s64 flows;
-	/* How many of "flows" are UDP or direct server return flows, whose client addresses may be forged. */
+	/*
+	 * The number of established flows that use UDP or direct server return. They have their own limit, because
+	 * their client addresses may be forged.
+	 */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
@@ -271,8 +278,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The command ORDER_PROBE_ALL asks the timer to schedule keepalive probes for all TCP flows. This field is the
-	 * number of buckets that the timer has yet to visit for that command.
+	 * The number of buckets in which the timer must still schedule keepalive probes. The command ORDER_PROBE_ALL
+	 * starts this work.
 	 */
 	__s64 unmarked;
 };

@@ -27,7 +27,7 @@ WEIR_ASSERT_SIZE(struct shadow_owner, 72);
 struct shadow_state {
 	__s64 all;
 	__s64 owned[SHADOW_OWNERS];
-	__u32 jiffies; /* each run of weir_order writes the time here, because user space cannot read jiffies */
+	__u32 jiffies; /* the time of the last batch of commands; user space cannot read jiffies itself */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct shadow_state, 2064);
@@ -37,24 +37,24 @@ enum order_work {
 	ORDER_PUT = 1,	   /* stores a replica of a peer's flow (FLOW_SHADOWED) */
 	ORDER_REMOVE = 2,  /* removes the replica of a peer's flow that has ended */
 	ORDER_CLAIM = 3,   /* turns the replica of a dead peer's flow into this node's own flow */
-	ORDER_TURN = 4,    /* reassigns a replica to another peer, which has reported the same flow */
+	ORDER_TURN = 4,    /* changes the owner of a replicated flow to another peer */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
 	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h */
-	ORDER_READ = 8,	   /* overwrites the command with a copy of one of this node's flows, see order_read() */
+	ORDER_READ = 8,	   /* looks up a flow of this node and returns a copy, see order_read() */
 };
 
 enum order_result {
-	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
+	ORDER_ABSENT = 0,  /* the flow was not found, or it belongs to a different node than expected */
 	ORDER_DONE = 1,
 	/*
-	 * This node already has its own flow for the connection, and keeps that flow. If the command was a takeover
-	 * (ORDER_CLAIM), the replica is no longer needed and has been removed.
+	 * This node already has its own flow for the connection, and has kept it. For ORDER_CLAIM, this result also
+	 * means that the redundant replica was removed.
 	 */
 	ORDER_KEPT = 2,
-	ORDER_REFUSED = 3, /* the table has no space for the flow; for ORDER_CLAIM, the replica stays in place */
-	ORDER_UNKNOWN = 4, /* the replica is stored, but cannot be taken over, because its target is unknown here */
-	ORDER_OUTDATED = 5, /* not stored, because another peer owns a newer connection from the same client port */
+	ORDER_REFUSED = 3, /* the flow table is full; a refused ORDER_CLAIM keeps the replica */
+	ORDER_UNKNOWN = 4, /* this node does not know the flow's target; a replica is stored anyway */
+	ORDER_OUTDATED = 5, /* the replica was rejected, because the table has a newer one from another peer */
 };
 
 /* A command from user space that reads or changes one flow. The program weir_order executes it. */
@@ -79,11 +79,11 @@ struct flow_order {
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
-	/* The fields below are used only by ORDER_ADOPT. Exceptions are noted in the comments of the fields. */
+	/* Unless noted otherwise, the fields below are used only to copy a flow during an upgrade (ORDER_ADOPT). */
 	__u8 state;
 	/*
-	 * Bits of enum flow_flag. ORDER_ADOPT reads all of them. The other commands read only FLOW_CLOSE_FLAGS, except
-	 * that ORDER_REMOVE also reads FLOW_DELETED.
+	 * The flow's flags (enum flow_flag). Most commands read only the FIN and RST flags (FLOW_CLOSE_FLAGS).
+	 * ORDER_REMOVE also reads FLOW_DELETED, and ORDER_ADOPT reads all flags.
 	 */
 	__u8 flags;
 	__u8 answered;

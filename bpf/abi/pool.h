@@ -19,8 +19,8 @@ struct load {
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
 	/*
-	 * The number of incomplete handshakes. pending[0] counts those that began in the same second as the last SYN.
-	 * pending[1] counts those that began in the second before.
+	 * The number of incomplete handshakes, in two one-second intervals. pending[0] counts the handshakes that began
+	 * in the latest interval (the field "second"). pending[1] counts those of the interval before.
 	 */
 	__s32 pending[2];
 	__u32 pad[11];
@@ -40,7 +40,7 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 
 /* The options of a proxy that apply to its existing flows. They are looked up by the proxy ID in the flow. */
 struct proxy_options {
-	__u32 established_timeout_sec; /* in this field and the next, 0 selects the global timeout */
+	__u32 established_timeout_sec; /* the TCP and UDP idle timeouts; 0: use the global timeout */
 	__u32 udp_timeout_sec;
 	__u32 persistence_group;       /* a hash of the persistence group's name, so that the value is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
@@ -82,8 +82,8 @@ WEIR_ASSERT_SIZE(struct first_choice, 8);
 #define SYN_WORDS 15
 
 /*
- * A copy of a client's SYN, kept so that it can be retried on another target; see flow/retry.h. A SYN with the usual
- * options uses only the first cache line.
+ * A copy of a client's SYN, which Weir can resend to another target; see flow/retry.h. A typical SYN fits in the first
+ * cache line of this struct.
  */
 struct saved_syn {
 	__u32 sum; /* a checksum of the other fields and the client's address */

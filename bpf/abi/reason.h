@@ -75,7 +75,7 @@
 	X(LINK_LOCAL, 21, PASSED_REWRITTEN, HARMLESS, "Packets to a link-local target. The kernel forwards them, which is slower.") \
 	/* The node adopted a connection mid-stream, without seeing its SYN, and chose the target by hash. */ \
 	X(PICKED_UP, 22, FORWARDED, HARMLESS, "Connections that began elsewhere were adopted: normal after a failover or a longer stop.") \
-	/* The flow table is too full to protect this packet's flow from eviction. */ \
+	/* The flow table is full. The packet is forwarded, but its flow may be evicted later. */ \
 	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
 	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
@@ -101,7 +101,7 @@
 	X(SOURCE_LIMITED, 31, DROPPED, WARN, "A client exceeds the per-source limit of :rate-limits.") \
 	/* The rate of new connections to the target exceeds :per-backend. */ \
 	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
-	/* No target can answer: the only target is the client itself, or the client has a loopback address. */ \
+	/* The client has a loopback address, or is itself the only target. So no target can serve it. */ \
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* \
 	 * The packet's connection was ended by an operator, or by the option :on-unhealthy or :on-idle. Both ends get \
@@ -115,7 +115,7 @@
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* A client bypassed the VIP and addressed a target directly, which Weir's firewall forbids. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
-	/* No memory for a fragment or statistics entry. */ \
+	/* The kernel had no memory for a map entry that tracks fragments or statistics. */ \
 	X(NO_MEMORY, 37, FORWARDED, WARN, "The kernel has no memory for fragments or statistics; connections continue without them.") \
 	/* The kernel must resolve the MAC of a reply's next hop. */ \
 	X(REPLY_NO_NEIGHBOUR, 38, PASSED_REWRITTEN, HARMLESS, "The kernel is resolving the MAC address of the next hop towards the client.") \
@@ -129,7 +129,7 @@
 	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
 	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
 	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
-	/* The client got an RST or ICMP error because of NO_TARGET, NO_TARGET_OF_FAMILY, TARGET_FULL or OWN_CLIENT. */ \
+	/* No target could take the connection, so Weir sent the client an RST or an ICMP error. */ \
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
 	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
@@ -137,19 +137,19 @@
 	X(NO_ROOM, 46, DROPPED, BAD, "Refused, because the flow table had no record to evict: raise :max-connections.") \
 	/* SNI routing dropped a segment, for example an early or damaged one. The sender will retransmit it. */ \
 	X(HELLO_DROPPED, 47, DROPPED, HARMLESS, "Early or damaged packets of connections that were waiting for their target. The client retransmits them.") \
-	/* The packet has no flow, and its listener cannot adopt connections mid-stream; the client gets an RST. */ \
+	/* The connection is unknown, and the listener requires a SYN first. The client gets an RST. */ \
 	X(CONNECTION_UNKNOWN, 48, DROPPED, WARN, "Packets of unknown connections to a proxy with SNI routes, full NAT or a PROXY header. The clients were reset.") \
 	/* The ClientHello was read, but no target answered in time; the client gets an RST. */ \
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
 	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
-	/* SNI routing consumed a packet other than a SYN, because the connection has no target yet. */ \
+	/* SNI routing consumed a non-SYN packet while the connection was waiting for a target. */ \
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
 	/* Weir tried several source ports, but found no free one. */ \
 	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
-	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
+	/* The BPF programs have no usable route for a packet in full NAT or direct server return. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
 	/* \
 	 * A full NAT or DSR packet exceeds the path MTU. This reason also counts ICMP errors that Weir drops because \
@@ -187,7 +187,7 @@
 	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT or direct server return that exceed the path MTU and were fragmented, which is slower.") \
 	/* A packet has no equivalent in the other address family (RFC 7915). */ \
 	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.") \
-	/* An ARP or neighbour discovery request for an address that another host announced; see two_masters.h. */ \
+	/* Weir ignored an ARP or ND request, because another VRRP master claims the address; see two_masters.h. */ \
 	X(OTHER_MASTER, 67, DROPPED, HARMLESS, "ARP or neighbor discovery requests that were dropped because another host has announced the same IP address. Check for two VRRP masters.")
 
 enum reason {

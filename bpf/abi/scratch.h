@@ -40,16 +40,19 @@ struct flow_home {
 };
 WEIR_ASSERT_SIZE(struct flow_home, 8);
 
-/* A working copy of a flow. Before a lookup it holds the key, and afterwards a copy of the record that was found. */
+/*
+ * The input and output of a flow table lookup. The caller fills in the key, and the lookup copies the matching record
+ * into this struct.
+ */
 struct flow_entry {
 	struct flow flow;
-	/* the full addresses, always set; the flow table stores them only for flows with an IPv6 address */
+	/* The flow's full-length addresses. Unlike in the flow table, they are set for IPv4 too. */
 	struct flow_addresses addresses;
 	struct flow_home home;
-	__s32 id;	 /* the likely id of the flow's record in the flow table; lookups try this id first */
+	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * A filter for lookups, with one bit per enum flow_state. A clear bit means that no flow from this client
-	 * address and port is in that state, so the table need not be searched.
+	 * A bit mask of enum flow_state: the states that flows from this client address and port may be in. A lookup
+	 * for any other state fails at once, without searching the table.
 	 */
 	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
@@ -93,20 +96,20 @@ WEIR_ASSERT_SIZE(struct rewrite, 112);
 /* The packet that an ICMP error quotes. */
 struct quote {
 	struct flow_key key; /* the quoted packet's addresses and ports, with source and destination swapped */
-	__u16 network;	     /* network and transport are the offsets of the quoted packet's headers */
+	__u16 network;	     /* offset of the quoted packet's IP header */
 	__u16 transport;
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct quote, 48);
 
-/* The Maglev table of the target group that a new flow goes to, and the flow's slot in that table. */
+/* The result of target selection for a new flow: a target group's Maglev table, and a slot in that table. */
 struct choice {
 	struct group slice;
 	__u32 slot; /* the slot's index in the Maglev table, which starts at slice.offset */
 	__u32 group;
 	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* for session persistence: the hash that identifies a new client in the map "first_choices"; 0 if unused */
+	/* A hash of the client, used to cache its target for session persistence (map "first_choices"); 0 if unused. */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
@@ -115,24 +118,24 @@ struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
 	struct rewrite rewrite;
-	/* the first 8 bytes (client, state and flags) of the packet's flow record, as they were at the lookup */
+	/* A snapshot of the flow record's first 8 bytes, taken at the lookup. They hold the client, state and flags. */
 	__u64 word;
 	/* the id of the packet's flow if the flow has completed its handshake; otherwise NO_FLOW */
 	__s32 id;
 	union {
 		/*
-		 * Why the packet is refused (enum reason). If the next step is STEP_RESELECT (choose another target),
-		 * the packet is refused only if no other target can take the flow.
+		 * Why the packet is refused (enum reason). With STEP_RESELECT, Weir first looks for another target, and
+		 * uses this reason only if it finds none.
 		 */
 		__u16 reason;
-		/* set with STEP_SEND: why the packet cannot be redirected straight to its next hop (enum reason) */
+		/* Why the packet cannot be redirected straight to its next hop (enum reason). Valid in STEP_SEND. */
 		__u16 obstacle;
 	};
 	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	/* a second copy of a flow, for use while "entry" is occupied, e.g. to read a replica of a peer's flow */
+	/* A spare buffer for a second flow lookup, for example to read a replica without overwriting "entry". */
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;

@@ -21,7 +21,8 @@ struct service_key {
 WEIR_ASSERT_SIZE(struct service_key, 24);
 
 /*
- * The LPM trie key for an aligned block of a listener's ports. Any port range can be split into at most 30 such blocks.
+ * The LPM trie key for a listener's port range. A range is stored as up to 30 port prefixes, in the same way as an
+ * address range is split into CIDR blocks.
  */
 struct range_key {
 	__u32 prefix_length; /* RANGE_BITS plus the number of leading port bits that must match */
@@ -31,16 +32,17 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 #define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
 /*
- * Bits of service.flags and route.flags. Adding a flag does not make an upgrade replace the maps, so a new Weir version
- * may read flags that an older version wrote. Therefore add new flags at the end, and never reuse a bit. When a new
- * flag is not set, Weir must behave as it did before that flag existed.
+ * Bits of service.flags and route.flags.
+ *
+ * The maps can survive an upgrade, so a new Weir version may read flags that an older version wrote. Therefore add new
+ * flags at the end, and never reuse a bit. A new flag's value 0 must select the old behaviour.
  */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
 	/*
-	 * The listener is bound to a VIP, not to an interface. A VIP can move here from another node while its
-	 * connections are open. So this listener may adopt a TCP connection without having seen its SYN.
+	 * The listener is bound to a VIP, not to an interface. Such a listener may accept a TCP connection mid-stream,
+	 * without a SYN. This is needed when the VIP fails over from another node.
 	 */
 	SERVICE_HAS_VIP = 4,
 	SERVICE_SAME_PORT = 8,	/* multi-port listener: if a target has no port, keep the packet's destination port */
@@ -48,19 +50,19 @@ enum service_flag {
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject; reset the connection if its ClientHello is unreadable */
 	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
-	SERVICE_HAIRPIN = 256,	/* :hairpin true */
+	SERVICE_HAIRPIN = 256,	/* apply source NAT to clients in the target's subnet (:hairpin) */
 	SERVICE_PROXY_V1 = 512, /* send a PROXY protocol v1 header to the target; TCP only */
 	SERVICE_PROXY_V2 = 1024,
 	SERVICE_DSR = 2048,	/* :mode :dsr */
 	SERVICE_TUNNEL = 4096,	/* :encapsulation :ipip or :gue */
-	SERVICE_LOCAL = 8192,	/* :address :local */
+	SERVICE_LOCAL = 8192,	/* listen on this host's own addresses (:address :local) */
 	SERVICE_ROUND_ROBIN = 16384, /* :algorithm :round-robin */
 	SERVICE_LEAST = 32768,	/* :algorithm :least-connections */
 	SERVICE_STORED = 65536, /* :session-persistence with a timeout */
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 	SERVICE_PER_DATAGRAM = 262144, /* :per-datagram true; UDP only */
-	SERVICE_CROSS_FAMILY = 524288, /* :cross-family true */
-	SERVICE_LOCAL_CLIENTS = 1048576, /* :local-clients true, with :address :local */
+	SERVICE_CROSS_FAMILY = 524288, /* translate between IPv4 and IPv6 (:cross-family) */
+	SERVICE_LOCAL_CLIENTS = 1048576, /* a SERVICE_LOCAL listener also serves clients on this host */
 };
 
 #define FAMILY_SOURCES 16
@@ -73,13 +75,12 @@ struct service {
 	__u32 access_list[2];	/* with SERVICE_ACCESS: identifies the :allow or :deny list by a hash of its prefixes */
 	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
-	__u16 source_counts[2]; /* the number of IPv4 and of IPv6 source addresses; 0: the data path chooses the address */
+	__u16 source_counts[2]; /* the number of :source-addresses, [0] for IPv4 and [1] for IPv6; 0: automatic */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
-	 * Possible NAT source addresses for translation between IPv4 and IPv6 (SERVICE_CROSS_FAMILY). vips[0] is the
-	 * listener's first IPv4 VIP, and vips[1] is its first IPv6 VIP. Like all NAT source addresses, they are stored
-	 * as indices in the map "sources"; 0: none.
+	 * The listener's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. Weir can use them
+	 * as NAT source addresses when it translates between IPv4 and IPv6.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];
@@ -104,8 +105,8 @@ struct route {
 WEIR_ASSERT_SIZE(struct route, 8);
 
 /*
- * The location of a Maglev table within the array map "slots". In the map "groups", the IPv4 table of target group g is
- * described at index 2 * g, and its IPv6 table at index 2 * g + 1.
+ * The location of a Maglev table within the array map "slots". Each target group g has two of these structs in the map
+ * "groups": index 2 * g for IPv4, and index 2 * g + 1 for IPv6.
  */
 struct group {
 	__u32 offset;

@@ -39,9 +39,9 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Remembers a client that answered a SYN challenge, and so proved that its address is not spoofed. The value
-	 * combines a hash of the address with the time. This field has nothing to do with ports, and only uses spare
-	 * room in this struct. See flow/syn_challenge.h.
+	 * Records that a client has proved its address by answering a SYN challenge; see flow/syn_challenge.h. The
+	 * value is a hash of the address plus a timestamp. It is stored in this struct only because the struct had
+	 * spare room.
 	 */
 	__u32 proof;
 };
@@ -73,14 +73,13 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	/* Of the ports held by half-open flows, the one that has been idle longest. */
+	/* The longest-idle port that belongs to a half-open flow. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * The targets for which this CPU found no free source port because of a SYN flood. Each entry encodes a target
-	 * and a time, see flood_mark(). Unlike the other fields, this field keeps its value from one packet to the
-	 * next.
+	 * The targets whose NAT source ports are exhausted by a SYN flood, as seen by this CPU. Each entry encodes a
+	 * target and a time; see flood_mark(). This is the only field of the struct that is kept between packets.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

@@ -43,7 +43,7 @@ struct target {
 	__be32 address[4];
 	__be16 port; /* if 0, Weir uses the port that the client connected to */
 	__u8 family;
-	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
+	__u8 source;	    /* the local address used to reach the target (an index in the map "sources"); 0: unknown */
 	__u32 interface;    /* the interface of a link-local IPv6 target (its zone ID); 0 for other targets */
 	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
 	__u32 pad;
@@ -85,7 +85,7 @@ struct target_counters {
 	__u64 bytes[2];
 	struct hop hop;	  /* the next hop to the target, shared by its flows and looked up once a second */
 	__u32 hop_checked; /* when "hop" was looked up */
-	__u32 hop_arrival; /* the incoming interface of the packet for which "hop" was looked up */
+	__u32 hop_arrival; /* the ingress interface that was used in the route lookup for "hop" */
 	/*
 	 * The IDs of the first PROXY_SLOTS proxies that sent traffic to this target. An unused element is 0. See
 	 * count_traffic().
@@ -93,11 +93,13 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	/* The current number of established and closing flows. (In struct load, "active" counts only open ones.) */
+	/*
+	 * The current number of established and closing flows. Unlike load.active, this count includes closing flows.
+	 */
 	__s64 active;
 	/*
-	 * The current number of flows that are not established yet. A flow also stays half open after its handshake if
-	 * the flow table has no room for another established flow.
+	 * The current number of half-open flows. It includes flows that completed their handshake but could not become
+	 * established, because the flow table was full.
 	 */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
@@ -132,9 +134,8 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * The traffic and handshake counters for this pair of proxy and target. They are needed only if more than two
-	 * proxies use the target. The target's first two proxies are counted in struct target_counters instead, which
-	 * is faster.
+	 * The traffic and handshake counters for this pair of proxy and target. They are used only for a target's third
+	 * and later proxies. The first two proxies have faster counters in struct target_counters.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

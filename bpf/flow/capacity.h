@@ -31,9 +31,7 @@ static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, c
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
-/*
- * Adds "by" to the count of this node's own flows. A flow is counted from its confirmation until its record is freed.
- */
+/* Adds "by" to the count of this node's own flows. A flow is counted from when it is established until it is freed. */
 static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Confirms a flow, that is, marks its record as established without moving it. The flow was either half open, or a
- * replica (shadow) of a peer's flow.
+ * Confirms a flow, that is, marks its record as established. Before that, the flow is either half open or a replica
+ * (shadow) of a peer's flow. The record keeps its position in the table.
  *
- * Other records with the same client address and port may conflict with the flow: earlier flows to the same VIP, and
- * flows to the same target through another VIP.
+ * This file also checks for conflicts with other flows from the same client address and port. Such a flow conflicts if
+ * it has the same VIP or the same target.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -13,7 +13,10 @@
 #include "flow/persistence.h"
 #include "flow/record.h"
 
-/* The result of trying to confirm a flow. If several records conflict with the flow, the highest value is returned. */
+/*
+ * The result of trying to mark a flow as established. The values are ordered by severity: if there are several
+ * conflicts, the highest value wins.
+ */
 enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
@@ -44,26 +47,28 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* an old confirmed flow. It is over: its target has accepted a new connection from the same client port */
+	else /* end the old flow, because a new connection from the same client port replaces it */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * The number of records that have the same client address and port as the flow being confirmed. Only the hashes
-	 * are compared. Records that can be evicted, such as half-open ones, are not counted. The count is used to
-	 * enforce the limit UDP_FLOWS_OF_PORT.
+	 * Counts the flows from this client address and port that cannot be evicted, to enforce UDP_FLOWS_OF_PORT. The
+	 * count is approximate, because flows are matched only by hash.
 	 */
 	__u32 unevictable;
-	/* For CONFIRM_AFTER_CLEANUP, the record to remove: "obsolete" is its id, "obsolete_word" its first 8 bytes. */
+	/*
+	 * The first 8 bytes of the obsolete record that must be removed (CONFIRM_AFTER_CLEANUP). The next field holds
+	 * that record's id.
+	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
 /*
- * Returns the conflict, if any, between an existing record and the entry's flow, which is about to be confirmed. "way"
- * is the record's position in the bucket. "word" is the record's first 8 bytes, which include its state.
+ * Checks whether an existing record prevents the flow in "entry" from becoming established. Returns CONFIRM_DONE if
+ * there is no conflict. "way" is the record's position in the bucket, and "word" is the record's first 8 bytes.
  */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
@@ -177,8 +182,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * entry_scan_tags() sets "states" to HALF_OPEN if this half-open flow is the only flow from its client address
-	 * and port. There is then no conflict to search for.
+	 * Skip the search for conflicts if this is the only flow from its client address and port. entry_scan_tags()
+	 * signals that case by setting entry->states to HALF_OPEN.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -196,9 +201,11 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * When a TCP handshake completes, flow->created is reset to the current time. For UDP it is not reset, because
-	 * the flow could then look newer than flows that began after it. The order matters for session persistence,
-	 * which uses the target of a client's newest flow.
+	 * A flow taken over from a peer gets keepalive probes. A new TCP flow gets the end of its handshake as its
+	 * start time.
+	 *
+	 * A UDP flow keeps its original start time. Session persistence follows a client's newest flow, so an old flow
+	 * must not look newer than it is.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -209,8 +216,8 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 }
 
 /*
- * Counts and reports a flow that has just been confirmed. "flow" is a copy of its record, possibly with the old state.
- * "word" holds the new state and flags.
+ * Counts and reports a flow that has just become established. The state and flags are taken from "word", because "flow"
+ * may be a copy from before the change.
  */
 static __always_inline void account_confirmed(const struct flow *flow, __u32 id, __u64 word, bool was_shadow,
 					      __u32 handshake_us, const struct settings *settings)
@@ -284,8 +291,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
 	/*
-	 * Create the flow's element in the map "totals" before it is needed. If memory is short, the counter
-	 * REASON_NO_MEMORY then shows the problem at once.
+	 * Create the flow's element in the map "totals" now; totals_flush() does that as a side effect. A lack of
+	 * memory is then reported at once, as REASON_NO_MEMORY.
 	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);

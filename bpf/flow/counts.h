@@ -146,9 +146,10 @@ __noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum hand
 }
 
 /*
- * Counts a handshake event for the target, both in total and per proxy. Circuit breakers need the count per proxy,
- * because a target without a configured port can stand for several services. For example, one proxy may reach it on
- * ports 80-89 and another on ports 440-449, and only one of these services may be failing.
+ * Counts a handshake event for the target, both in total and per proxy.
+ *
+ * Circuit breakers need the count per proxy, because a target can fail for one proxy and work for another. For example,
+ * if the target has no configured port, two proxies may reach different services on it.
  */
 static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
 					    enum handshake_event event)

@@ -45,9 +45,10 @@ static __always_inline bool is_to_target(const struct packet *packet)
 }
 
 /*
- * Ends a leftover flow when a client sends a SYN to a target's own address. The client may have used the same source
- * port before, to reach this target through the VIP. The flow of that old connection would match the replies of the new
- * connection too. The flow is ended only if the target has already closed the old connection.
+ * Ends a leftover flow when a client connects directly to a target, bypassing the VIP.
+ *
+ * The client may have used the same source port earlier, to reach this target through the VIP. That old flow would
+ * wrongly match the new connection's replies. It is ended only if the target has already closed it.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -154,8 +155,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * The load-balanced flow has only sent its SYN so far, so the target cannot be sending data on it yet. A
-	 * non-SYN packet with data must therefore belong to another connection. Assume that it is a direct one.
+	 * Treat a non-SYN packet with data as part of a connection that bypasses the VIP. It cannot belong to the
+	 * load-balanced flow, because that flow is still waiting for its SYN-ACK.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
@@ -163,9 +164,10 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Like is_direct_reply(), but used when an operator has deleted the matching flow. is_direct_reply() assumes that a
- * packet with data belongs to a direct connection. This function does not, because the target may still be sending data
- * on the deleted flow.
+ * Whether a target's packet belongs to a connection that bypasses the VIP, although it matches a deleted flow.
+ *
+ * Unlike is_direct_reply(), this function ignores whether the packet carries data, because the target may still be
+ * sending data on the deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -26,8 +26,8 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Returns the salt for flow_home() that makes a flow's bucket depend on its target; see entry_locate_by_target().
- * "address" is the target's address, folded to 32 bits by address_word().
+ * Hashes a target's address and port. flow_home() takes the result as a salt, so that flows to different targets spread
+ * over different buckets. "address" must be folded to 32 bits by address_word().
  */
 static __always_inline __u64 target_salt(const struct settings *settings, __be32 address, __be16 port)
 {

@@ -14,14 +14,13 @@
 #include "flow/table.h"
 
 /*
- * Each position in a bucket has a 16-bit stamp (flow_bucket.lru_stamp), and the position with the lowest stamp is
- * reused first. A free position has the stamp 0. A half-open flow has a stamp of up to LRU_MAX; the more recently it
- * was used, the higher the stamp.
+ * The highest LRU stamp of an ordinary half-open flow. Each position in a bucket has a 16-bit stamp, and a higher stamp
+ * means more recent use. A free position has the stamp 0. The position with the lowest stamp is reused first.
  */
 #define LRU_MAX 0x7ffe
 /*
- * This bit is set in the stamp of a guest flow, so that other half-open flows are evicted first. A guest flow is a real
- * connection that stays half open because the flow table was full.
+ * This bit raises the LRU stamp of a FLOW_GUEST flow, so that ordinary half-open flows are evicted first. FLOW_GUEST
+ * marks a valid connection that could not become established because the flow table was full.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
@@ -105,9 +104,9 @@ static __always_inline __u64 preferred_way(const struct flow_bucket *bucket, con
 }
 
 /*
- * Chooses the position in the bucket for a new record. Prefers the position that the hash selects, or its neighbour,
- * because lookups try those two first. If both are taken, returns any free position, or else the one to evict.
- * Returns -1 if there is neither.
+ * Chooses the position in the bucket for a new record. First tries the hashed position and its neighbour, because
+ * lookups start there. Then tries any free position, and finally a record that can be evicted. Returns -1 if all of
+ * these fail.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {

@@ -70,8 +70,8 @@ static __always_inline void ends_from_entry(struct flow_ends *ends, const struct
 }
 
 /*
- * Whether this connection attempt was recently counted as failed. If a flood evicts the attempt from the cache of
- * recent failures, the only harm is that its failure is counted twice.
+ * Whether this connection attempt was recently counted as failed. Recent failures are kept in a cache. A flood can
+ * overwrite a cache entry, but the only harm is that a failure is counted twice.
  */
 static __always_inline bool is_repeated_failure(const struct flow_entry *entry, __u32 attempt,
 						const struct settings *settings)

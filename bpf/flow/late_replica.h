@@ -4,12 +4,11 @@
  * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
  * packets during that second. The client retransmits them, and by then the replica has normally arrived.
  *
- * A node that has never had a peer sends the RST at once. This matters when Weir replaces another load balancer,
- * because Weir knows none of the existing connections. Weir sends an RST only in reply to a packet, and clients
- * retransmit at growing intervals. So a wait of one second would delay the RST by more than three seconds.
+ * The wait has a cost. Weir sends an RST only in reply to a packet, and clients retransmit at growing intervals. So the
+ * RST can come more than three seconds late. A node that has never had a peer therefore does not wait. This helps when
+ * Weir replaces another load balancer and must reset all existing connections.
  *
- * If the replica never arrives, only the end that sends a packet gets an RST. So a client that is just waiting for the
- * target's data is not reset, and hangs until its own timeout.
+ * If the replica never arrives, a client that only waits for data gets no RST. It hangs until its own timeout.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H

@@ -137,8 +137,8 @@ static __always_inline int flow_find(struct flow_entry *entry, enum direction di
 }
 
 /*
- * A quick test that returns true only if the flow table has no flow from the client address and port in "entry". It
- * compares only the 16-bit hashes ("tags") of the bucket's records, so false just means that there may be a flow.
+ * Returns true if the flow table certainly has no flow from the client address and port in "entry". A result of false
+ * is inconclusive, because this quick test compares only 16-bit hashes.
  */
 static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 {
@@ -150,7 +150,7 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 /* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
 struct short_key {
 	__u64 client; /* the client's address and port */
-	__u64 end; /* the address and port of the VIP (of the target for a reply), the protocol and the family */
+	__u64 end; /* the server's address, port, protocol and family (request: the VIP; reply: the target) */
 };
 
 /* A record that the fast path has found. The record may be in any state. */
@@ -161,9 +161,10 @@ struct found_flow {
 };
 
 /*
- * Whether this record matches the key. Describes the record in *found. The CPU must read the record's state before its
- * other fields. To enforce that order, load_after() makes found->flow depend on the value of the record's first 8
- * bytes, which hold the state.
+ * Whether this flow record matches the key. Stores the record's pointer and its first 8 bytes in *found.
+ *
+ * Those 8 bytes hold the state, which the CPU must read before the other fields. load_after() enforces this order with
+ * a data dependency.
  */
 static __always_inline bool match_short_key(struct found_flow *found, struct flow *flow, const struct short_key *key,
 					    enum direction direction)
@@ -188,10 +189,10 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 }
 
 /*
- * Looks for a flow at the two positions that its hash prefers. Most flows are there. Only 32 bits of each address are
- * compared, so for IPv6 the caller must compare the full addresses.
+ * Looks for a flow at its hashed position in the bucket, and at the neighbouring position. Most flows are there. Only
+ * 32 bits of each address are compared, so for IPv6 the caller must compare the full addresses.
  *
- * "expected" is the record's likely address family; see record_family(). It decides which positions are tried.
+ * "expected" says whether to try the positions of an IPv4 or an IPv6 record; see record_family().
  */
 static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
 					      const struct flow_home *home, const struct short_key *key,
@@ -205,8 +206,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Prefetch the bucket's hash tags for flow_find_by_tag(). IPv6 flows need that search more often than IPv4
-	 * flows, because they are more often stored outside the two preferred positions.
+	 * Try the neighbouring position. For IPv6, this try fails more often, so also prefetch the bucket for the
+	 * fallback search, flow_find_by_tag().
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
@@ -216,11 +217,11 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 }
 
 /*
- * Looks for a flow that flow_find_quickly() has missed, and returns its id or NO_FLOW. "client" and "end" are the
- * fields of a struct short_key, and "index" is the number of the home bucket.
+ * Searches the bucket at "index" for a flow by its 16-bit hash ("tag"). Returns the flow's id or NO_FLOW. This is the
+ * fallback for flow_find_quickly(). "client" and "end" form the lookup key; see struct short_key.
  *
- * For speed, only the first two positions with a matching tag are tried. So this lookup can miss a flow, or find an old
- * record of the same client. If it finds no record in the right state, the caller must use the general lookup.
+ * For speed, only the first two records with this tag are checked. So the search can miss the flow, or return an old
+ * record of the same client. In both cases, the caller must fall back to flow_find().
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

@@ -15,9 +15,10 @@
 
 #define LEASE_SECONDS 6 /* extra lifetime, so that an entry lasts until the next flow scan renews it */
 /*
- * The periodic scan of the flow table renews the session persistence entries. An entry must not expire between two
- * scans, and a larger table takes longer to scan. So an entry's timeout is extended by one second for every
- * LEASE_BUCKETS buckets of the table. Scanning that many buckets takes less than a second.
+ * The expiry timer scans at least this many flow table buckets per second.
+ *
+ * The scan renews the session persistence entries, so an entry must not expire between two scans. Each entry therefore
+ * gets (buckets / LEASE_BUCKETS) extra seconds of lifetime.
  */
 #define LEASE_BUCKETS 50000
 

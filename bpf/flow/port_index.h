@@ -75,8 +75,8 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 }
 
 /*
- * Whether a flow matches the key's target and source port. The source address is left for the caller to compare,
- * because reading it takes a map lookup.
+ * Whether a flow has the target address, target port and NAT source port in "key". The caller must compare the NAT
+ * source address itself, because reading that address takes a map lookup.
  */
 static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
 {
@@ -102,8 +102,8 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 }
 
 /*
- * Hashes a key to its preferred slot in the port index, and returns that slot's position. The index is divided into
- * sets of slots. The low SLOT_BITS bits of a position select the slot within its set, and the high bits select the set.
+ * Hashes a key to a slot in the table of NAT source ports, and returns the slot's position. The high bits of a position
+ * select the bucket (struct port_set). The low SLOT_BITS bits select the slot in that bucket.
  */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
@@ -142,8 +142,10 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 }
 
 /*
- * Returns all ones if the slot has this port, and otherwise 0. Do not use a signed shift here. The verifier of Linux
- * 6.12 would then know that only these two results are possible, and would follow both of them for every slot.
+ * Returns all ones if the slot has this port, and otherwise 0.
+ *
+ * The shift must be unsigned. After a signed shift, the verifier of Linux 6.12 explores each of the two results
+ * separately, which multiplies its work for every slot.
  */
 static __always_inline __u32 same_port_mask(const struct port_slot *slot, __be16 port)
 {
@@ -214,9 +216,10 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * Returns the current time in units of TIME_WAIT_TICK_SECONDS. When a source NAT port enters TIME-WAIT on the target,
- * this time is stored in the low bits of port_slot.rest. The value wraps after about two hours, so a long-unused port
- * may briefly appear to be in TIME-WAIT again.
+ * Returns the current time in units of TIME_WAIT_TICK_SECONDS. This clock records when a NAT source port entered
+ * TIME-WAIT on the target (see port_slot.rest).
+ *
+ * The clock wraps after about two hours, so a long-unused port may briefly appear to be in TIME-WAIT again.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -248,8 +251,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". Some vacant slots still record that a port is in
- * TIME-WAIT on the target. Reusing such a slot erases that record, so it is chosen only if no other slot is vacant.
+ * Finds a vacant slot in the set, starting at position "home". A vacant slot whose port is still in TIME-WAIT is the
+ * last choice, because reusing the slot would erase its TIME-WAIT timestamp.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
@@ -270,9 +273,10 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves the slot at "position" for a port, and returns the position. "before" is the slot's content as the caller
- * read it, and "reservations" is the set's reservation counter as the caller read it. Returns NO_SLOT if another CPU
- * has changed the slot or the counter since then.
+ * Reserves the slot at "position" for a port, and returns the position.
+ *
+ * The caller passes snapshots of the slot ("before") and of set->reservations ("reservations"). Returns NO_SLOT if
+ * another CPU has changed either value.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)

@@ -131,8 +131,9 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * An update must fail if another CPU has changed the flow's target. Comparing the DIRECTION_REPLY key detects
-	 * that, because this key contains the target. A removal (state FLOW_NONE) skips this check.
+	 * Check that the record is still the same flow. The first has_key() compares the client and the VIP. The second
+	 * compares the target, which another CPU may have changed. The target does not matter if the record is being
+	 * freed (FLOW_NONE).
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -186,8 +187,9 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a record, unless it has changed since the caller read its first 8 bytes ("word") and its timestamp ("seen").
- * Returns flow.owner, or -1 if nothing was freed. The owner of a replica is the peer that forwards the flow.
+ * Frees a flow record. "word" and "seen" are the caller's snapshots of the record's first 8 bytes and timestamp. If
+ * either has changed, frees nothing and returns -1. Otherwise returns flow.owner, which identifies the peer if the
+ * record was a replica.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -207,13 +209,16 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 }
 
 /*
- * A victim is an evicted flow, which is counted after the bucket's lock is released. It is encoded as its target's
- * index ORed with these flags, because an integer needs less stack than a struct.
+ * Flags in the result of evict(). The result describes the evicted flow: its target index, ORed with these flags. The
+ * caller uses it to update the counters after releasing the bucket's lock. A struct would need more BPF stack.
  */
 #define VICTIM_EXISTS 0x10000
 #define VICTIM_TIMED_OUT 0x20000
 
-/* Frees the record that uses the position "way". Returns the encoded victim, or 0 if the position was free. */
+/*
+ * Frees the record at position "way". Returns the record's target index ORed with VICTIM_* flags, or 0 if the position
+ * was already free.
+ */
 static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings, __u32 now)
 {
 	__u64 first = pair_of(way);
@@ -276,8 +281,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Returns the entry's home bucket, and stores its insert count in *inserts. Returns NULL if the table may have a record
- * with the same client address and port.
+ * Returns the bucket that the entry hashes to, and stores the bucket's insert count in *inserts. Returns NULL if a flow
+ * with the same client address and port may already exist.
  */
 static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {
@@ -295,8 +300,8 @@ static __always_inline struct flow_bucket *bucket_for_new_client(const struct fl
 }
 
 /*
- * Stores a half-open flow at one of its two preferred positions. Returns false if neither is free. "bucket" and
- * "inserts" must come from bucket_for_new_client().
+ * Stores a half-open flow at its hashed position in the bucket, or at the neighbouring position. Returns false if
+ * neither is free. "bucket" and "inserts" must come from bucket_for_new_client().
  */
 static __always_inline bool record_put_if_free(struct flow_bucket *bucket, struct flow_entry *entry, __u32 inserts)
 {

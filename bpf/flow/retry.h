@@ -66,9 +66,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * With session persistence, the first target gets 1.5 s to answer instead of 0.5 s. The retry is then triggered
-	 * by the client's third SYN, up to 3 s after the first SYN. The half-open flow must still exist then. So allow
-	 * the extra second only if half-open flows are kept for more than 3 s (syn_timeout).
+	 * Whether half-open flows live long enough for a delayed retry. With session persistence, Weir delays the first
+	 * retry until the client's third SYN. That SYN can arrive up to 3 s after the first.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
@@ -94,9 +93,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the seed of the checksum that protects an entry of the SYN cache. The seed depends on the flow, so the
- * checksum does not match if another flow has overwritten the entry. The checksum also detects an entry that two CPUs
- * wrote at once.
+ * Returns the checksum seed for a flow's entry in the SYN cache. Each flow has its own seed, so the checksum fails if
+ * another flow has overwritten the entry. The checksum also fails if two CPUs wrote the entry at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener has several ports. Such a listener keeps a packet's destination port if the target has no
- * port of its own. For example, a packet to VIP:8001 then goes to port 8001 of the target.
+ * Whether the flow's listener keeps the client's destination port for targets that have no configured port. Listeners
+ * with several ports do so: a packet to VIP:8001 goes to port 8001 of the target.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {

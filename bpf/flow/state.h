@@ -215,7 +215,10 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 	__u32 clears_totals = ends || to == FLOW_REPLACED;
 	int activated, ports;
 
-	/* Without the barriers, the compiler would keep all inputs of these two values on the stack. */
+	/*
+	 * Force "event" and "clears_totals" to be computed here. Otherwise the compiler keeps their inputs on the
+	 * stack.
+	 */
 	barrier_var(event);
 	barrier_var(clears_totals);
 	if (opens)
@@ -270,11 +273,11 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to a confirmed flow. Returns the previous state, or FLOW_NONE if nothing changed. If several CPUs
- * end a flow at once, only one of them counts the end.
+ * Applies an event to a flow that has completed its handshake. Returns the flow's old state, or FLOW_NONE if nothing
+ * changed. If several CPUs end a flow at once, only one of them updates the counters.
  *
- * The caller passes the first 8 bytes of the flow's record in "word", as read during the lookup. They reveal whether
- * the record has since been reused for another client. In that case, nothing changes.
+ * "word" is a snapshot of the record's first 8 bytes, taken at the lookup. If the record now belongs to a different
+ * client than in "word", nothing changes.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -294,8 +297,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator deleted this TCP flow before its connection had closed. The record of a deleted flow stays in the
- * table. Without that record, the connection's next packet would create a new flow in mid-stream.
+ * Whether Weir aborted this TCP flow before its connection had closed, for example at an operator's request. Weir keeps
+ * the record of such a flow, so that the connection's next packet does not create a new flow.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
@@ -342,9 +345,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 /*
  * Whether to reset this flow when it is idle. Only TCP connections of a proxy with :on-idle :reset are reset.
  *
- * A flow taken over from a peer (FLOW_PROMOTED) is exempt until one of its packets arrives here. If only the peer's
- * Java process has died, its BPF programs still forward the packets, so a busy flow can look idle here. If the peer's
- * whole host has died, the exemption ends when a keepalive probe is answered (see flow/probe.h).
+ * A flow taken over from a peer (FLOW_PROMOTED) is exempt, because it may only look idle: the peer's BPF programs keep
+ * forwarding even if its Java process has died. The exemption ends when one of the flow's packets arrives here. An
+ * answer to a keepalive probe is enough (see flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

@@ -32,12 +32,11 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot that records when a client address was verified. Sets *present to hash(address) + current period,
- * where a period lasts PROOF_SECONDS.
+ * Returns the slot that records when a client address was verified.
  *
- * To record the address as verified, the caller stores *present in the slot. To check the address later, the caller
- * computes *present - *slot. If the slot was written for the same address, the two hashes cancel out. The result is
- * then the number of periods since the verification.
+ * Sets *present to hash(address) + the current time, in units of PROOF_SECONDS. The caller stores this value in the
+ * slot to mark the address as verified. On a later call for the same address, *present minus the stored value is the
+ * age of the verification.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -27,7 +27,7 @@
 #include "packet/hash.h"
 
 #define WAY_BITS 5
-#define BUCKETS_TRIED 16 /* the most buckets searched for one flow; the bucket count is a multiple of this */
+#define BUCKETS_TRIED 16 /* the most buckets that a lookup searches; it must divide the table's bucket count */
 #define NO_FLOW -1
 
 /* An IPv6 flow fills two positions in a bucket. This tag marks the second one, which holds the flow's addresses. */
@@ -79,9 +79,10 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * An IPv6 record fills a pair of positions in its bucket: 0 and 1, 2 and 3, and so on. Given a position, returns the
- * first position of its pair. The argument may also be a flow id, whose low bits are the position. The result is
- * clamped, so that the verifier accepts it as an index.
+ * Rounds a position in a bucket down to an even number. An IPv6 record fills two positions, and starts at the even one.
+ *
+ * "way" may also be a flow id, whose low bits are the position. The result is clamped, so that the verifier accepts it
+ * as an index.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
@@ -175,11 +176,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit set of the positions in a bucket whose 16-bit hash tag equals "tag". The set can contain false
- * positives: after a real match, the next position may be reported too.
+ * Returns a bit set of the positions in a bucket whose 16-bit hash equals "tag". The position after a real match may be
+ * included as a false positive.
  *
- * Use first_way() to read the set, because its bits are not in order. The loop compares four tags at once, so positions
- * 0-3 become bits 0, 16, 32 and 48, positions 4-7 become bits 1, 17, 33 and 49, and so on.
+ * Decode the set with first_way(). Position p is stored in bit 16 * (p % 4) + p / 4, because the loop compares four
+ * tags at once.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {

@@ -69,13 +69,12 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Checks that a flow record was not reused for another client while the caller read it without a lock. "word" is the
- * record's first 8 bytes, which the caller loaded before the other fields. This function loads those bytes again, and
- * returns whether the client's address and port are still the same.
+ * Checks that a flow record was not reused for another client during a lock-free read. "word" is a snapshot of the
+ * record's first 8 bytes, taken before the read. This function reloads those bytes, and compares the client's address
+ * and port.
  *
- * The second load must come after the caller's reads, but a CPU such as arm64 may reorder loads. So the caller passes
- * "digest", any value computed from all the fields that it has read. The address of the second load is made to depend
- * on that value, which forces the CPU to read the fields first.
+ * "digest" is any value that the caller computed from all the fields that it read. The reload has a data dependency on
+ * "digest", so a CPU such as arm64 cannot move the reload before those reads.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

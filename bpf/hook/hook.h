@@ -48,9 +48,9 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 					      __u32 header_delta);
 
 /*
- * Adds "delta" to the checksum that the NIC computed over the whole packet (skb->csum with CHECKSUM_COMPLETE). Call
- * this function only after a change that alters the sum of the packet's bytes. Rewriting an IPv4 address does not alter
- * the sum, because the update of the IPv4 header checksum cancels the change.
+ * Adds "delta" to skb->csum, the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call this only if the sum of
+ * the packet's bytes has changed. For example, an IPv4 address rewrite needs no call, because the new IPv4 header
+ * checksum keeps that sum the same.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
@@ -109,9 +109,7 @@ static __always_inline bool hook_proxies_handshakes(void);
 /* Whether the packet is the SYN that the SYN proxy sends to a target, after its own handshake with the client. */
 static __always_inline bool hook_made_syn(void);
 
-/*
- * Returns the SNI route that the SYN proxy has chosen for this connection, or NULL if the listener's own routes apply.
- */
+/* Returns the SNI route that matches this connection's TLS server name, or NULL if there is none. */
 static __always_inline const struct route *hook_route(void);
 
 #endif

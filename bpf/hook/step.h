@@ -6,7 +6,7 @@
 #include "abi/maps.h"
 
 enum step {
-	/* With the following values, the packet continues in the pipeline. The steps run in the order listed. */
+	/* The steps of the packet pipeline, in the order in which they run. */
 	STEP_FIND_CONFIRMED,
 	STEP_TRACK_CONFIRMED_REQUEST,
 	STEP_TRACK_CONFIRMED_REPLY,
@@ -21,9 +21,11 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * Tests whether the target still has a socket for a flow that uses the PROXY protocol. Weir sends the target an
-	 * empty SYN-ACK instead of the client's packet. Forwarding the packet would be unsafe: if the socket is closed,
-	 * a SYN cookie could let the packet open a new connection that lacks Weir's PROXY header. See
+	 * Sends the target a probe (an empty SYN-ACK) instead of the client's packet. The probe tests whether the
+	 * target's socket is still open.
+	 *
+	 * Only flows with the PROXY protocol need this step. If the socket is closed, the target could accept the
+	 * client's packet as the ACK of a SYN cookie. That would open a new connection without Weir's PROXY header. See
 	 * mode/proxy_guard.h.
 	 */
 	STEP_GUARD_PROBE,

@@ -110,11 +110,10 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * skb->csum is a sum over the whole packet. To remove the old IP header from that sum, overwrite the header
-	 * with zeros; BPF_F_RECOMPUTE_CSUM then updates the sum.
+	 * Overwrite the old IP header with zeros, to remove it from skb->csum (the checksum of the whole packet).
 	 *
-	 * IPv4 can usually skip this step, because a valid IPv4 header already sums to zero. That is no longer true if
-	 * the call above has removed IP options from the header.
+	 * A valid IPv4 header already sums to zero, so it can normally stay. But if its IP options have just been
+	 * removed, it no longer sums to zero, and must be overwritten too.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -149,7 +148,10 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* Most packets can go straight to their next hop. Two cheap tests let them skip the slower obstacle_of(). */
+	/*
+	 * Find out why the packet cannot be redirected to its next hop. obstacle_of() is slow, so call it only if a
+	 * quick test shows a possible problem.
+	 */
 	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
 		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;

@@ -71,8 +71,8 @@ static __always_inline void checksum_write(__sum16 *check, const struct packet *
 	if (unlikely(is_udp(packet) && !*check))
 		return;
 	/*
-	 * In UDP, a checksum of 0 means "no checksum", so 0xffff must be sent instead (RFC 768). TCP accepts both
-	 * values. The formula below is equivalent to checksum_apply(), except that it yields 0xffff instead of 0.
+	 * Apply the delta like checksum_apply(), but produce 0xffff instead of 0. In UDP, 0 would mean "no checksum"
+	 * (RFC 768). TCP accepts both values.
 	 */
 	*check = checksum_fold(*check + (__u64)~delta);
 }
@@ -132,7 +132,10 @@ static __always_inline int xdp_send(__u32 incoming_interface, const struct hop *
 {
 	if (hop->interface == incoming_interface)
 		return XDP_TX;
-	/* With flags 0, the call cannot fail. Returning a constant saves branches in the callers. */
+	/*
+	 * Ignore the result, because bpf_redirect() cannot fail with flags 0. Returning a constant saves branches in
+	 * the callers.
+	 */
 	bpf_redirect(hop->interface, 0);
 	return XDP_REDIRECT;
 }

@@ -46,12 +46,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * One client port may reach the same target through two VIPs. Weir normally treats those two flows as a
-	 * conflict, because a reply would match both. With DSR, both flows can be allowed, because replies bypass this
-	 * host.
+	 * Give the flow a dummy NAT source: the VIP, with port 0. No packet is sent to port 0, so the flow matches no
+	 * reply.
 	 *
-	 * So keep the conflict check from matching this flow: mark the flow as using source NAT from the VIP, and leave
-	 * source_port at 0. No real reply goes to port 0.
+	 * This lets one client port reach the same target through two VIPs. Weir normally forbids that, because a reply
+	 * would match both flows. With direct server return it is safe, because replies bypass this host.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

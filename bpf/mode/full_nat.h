@@ -56,14 +56,15 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway. Source NAT would even
-	 * do harm: the kernel drops incoming packets that have a local source address.
+	 * The target is on this host. Its replies pass through the data path anyway, so it normally needs no source
+	 * NAT. Source NAT would even do harm, because the kernel drops incoming packets that have a local source
+	 * address.
 	 *
-	 * The exception is a client that has the same address as the target, such as a Kubernetes node that calls its own API server
-	 * through the VIP. Suppose that the VIP later moves to a peer. The client's packets then go to that peer, which forwards them back
-	 * to this host. Without source NAT, they would arrive with a local source address and be dropped.
+	 * Use source NAT only if the client has the same address as the target. An example is a Kubernetes node that
+	 * calls its own API server through the VIP. After a failover, this client's packets travel to the peer and
+	 * back. Without source NAT, the kernel would drop the returning packets, because the client's address is local.
 	 *
-	 * A client with a loopback address needs no such exception, because its packets never leave this host.
+	 * A loopback client never needs source NAT here, because its packets cannot leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -71,9 +72,11 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Tries to use a VIP as the NAT source address for translation between IPv4 and IPv6. For an IPv6 target, the candidate
- * is the listener's first IPv6 VIP, and likewise for IPv4. Returns the VIP's index in the map "sources". Returns
- * SOURCE_NONE if there is no such VIP, or if it is outside the target's subnet.
+ * Finds a VIP to use as the NAT source address when translating between IPv4 and IPv6. Only the listener's first VIP of
+ * the target's address family is considered.
+ *
+ * Returns the VIP's index in the map "sources". Returns SOURCE_NONE if there is no such VIP, or if the VIP is outside
+ * the target's subnet.
  */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
@@ -100,11 +103,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the NAT source address if it is in the target's subnet. Also use it for a target on this host,
-	 * because no route supplies a source address for such a target.
+	 * Use the VIP as the NAT source address if the target is in the VIP's subnet or on this host. (For a target on
+	 * this host, no route supplies a source address.)
 	 *
-	 * On a listener without a VIP, the client's destination address serves as the VIP. That address may belong to
-	 * another host, so use it only if this host owns it.
+	 * If the listener has no configured VIP, entry->addresses.vip is simply the address that the client connected
+	 * to. Use that address only if this host owns it.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -151,9 +154,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * If the flow uses its VIP as the NAT source address, replies are addressed to the VIP. So copy the VIP from
-	 * the reply's destination. For any other flow, the copied address is not the VIP, but the check below ignores
-	 * it.
+	 * Store the reply's destination address as the VIP. This value matters only if the flow uses the VIP as its NAT
+	 * source address (SOURCE_VIP). The replies of such a flow are addressed to the VIP.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -175,7 +177,7 @@ static __always_inline void full_nat_rewrite_words(struct rewrite *rewrite, cons
 		end_rewrite_set(&rewrite->destination, words, source, flow->source_port, client, flow->client_port);
 }
 
-/* Adds the translation of the client's address and port to a rewrite that nat_rewrite() has filled. */
+/* Adds source NAT to "rewrite". Call nat_rewrite() first, which sets up the destination NAT. */
 static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					     const struct flow_addresses *addresses, __u8 family,
 					     enum direction direction)
@@ -187,8 +189,10 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Gives an ICMP error the same source address as the flow's translated packets. This applies even if a router sent the
- * error, because the network might drop a packet from this host that has the router's address as its source.
+ * Applies full NAT to the source address of an ICMP error, as for any other packet of the flow.
+ *
+ * Even an error from a router gets the translated source address. If this host forwarded the error with the router's
+ * address, the network might drop it as spoofed.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -213,11 +217,10 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could reach an old connection at the target. NAT source ports are reused, so the target may still have an old
- * connection on this flow's port. A SYN-ACK from the target proves that the old connection is gone. Until that SYN-ACK arrives, only a SYN
- * or an RST is safe to forward.
+ * Whether a client's packet could reach an old connection at the target.
  *
- * In the other direction, is_direct_reply() recognizes the packets that the target sends on such an old connection.
+ * NAT source ports are reused, so the target may still have an old connection on this flow's port. The target's SYN-ACK
+ * proves that the old connection is gone. Until the SYN-ACK arrives, only a SYN or an RST is safe to forward.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

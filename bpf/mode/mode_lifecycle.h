@@ -32,8 +32,9 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 
 /*
  * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
- * create a flow record. The mask lists the listener flags that the fast path supports, so that a newly introduced flag
- * selects the slow path by default.
+ * create a flow record.
+ *
+ * The mask is an allowlist of listener flags. So any flag that is added in the future uses the slow path by default.
  */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
@@ -218,11 +219,11 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Like mode_confirmed_needs_probe(), but for the unconfirmed flow in scratch->entry. That flow is either half open or a
- * replica of a peer's flow.
+ * Whether Weir must send the target a probe instead of the client's packet. The flow in scratch->entry must be half
+ * open, or a replica of a peer's flow.
  *
- * Returns true if the client's packet could open a new connection without a PROXY header. The caller must then send a
- * probe instead of the packet. The probe tests whether the target still has its socket; see mode/proxy_guard.h.
+ * The probe tests whether the target's socket is still open. If the socket is closed, the client's packet could open a
+ * new connection without a PROXY header; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -322,10 +323,11 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Once the target has done so and has sent its own FIN, the
- * connection is closed, and the client's next SYN may replace the flow.
+ * Whether a target's packet acknowledges the client's FIN. Weir uses this to detect that a connection has closed, so
+ * that a new SYN may replace its flow.
  *
- * Always false for an SNI-routed (spliced) flow, because only a complete handshake may replace such a flow.
+ * Always returns false for an SNI-routed (spliced) flow, because a SYN alone must never replace such a flow. The client
+ * must complete a new handshake first.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -71,8 +71,8 @@ static __always_inline bool mode_hands_over_listener(const struct service *servi
 }
 
 /*
- * Whether a packet of a half-open flow must be passed on to the SYN proxy (weir_hello). The result depends only on the
- * flow, because its listener may have been reconfigured since the flow began.
+ * Whether a packet of a half-open flow must be passed to the SYN proxy (weir_hello). This function ignores the
+ * listener's settings, because they may have changed since the flow began.
  */
 static __always_inline bool mode_hands_over_flow(const struct packet *packet, const struct flow *flow,
 						 enum direction direction)

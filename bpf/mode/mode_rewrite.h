@@ -55,11 +55,11 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a sum of all the flow fields that mode_rewrite() has read. The sum means nothing, and only serves as a read
- * barrier.
+ * Returns a dummy value that acts as a read barrier. Pass it to flow_is_unchanged().
  *
- * The fields are read without a lock, so flow_is_unchanged() must check afterwards that the record was not reused. That
- * function takes the sum as an input, so the CPU cannot run the check until it has read all the fields.
+ * mode_rewrite() reads a flow's fields without a lock. Afterwards, flow_is_unchanged() checks that the flow's record
+ * was not reused. The dummy value is the sum of those fields, so the CPU must finish reading them before it can run the
+ * check.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {

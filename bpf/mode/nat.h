@@ -62,9 +62,10 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN on a flow that this node adopted mid-stream, without seeing its handshake. The flow is still
- * unconfirmed, but the FIN must be recorded now, because no later packet would show that the client has closed. Returns
- * whether the packet is such a FIN.
+ * Records a client's FIN on an unconfirmed flow that this node adopted mid-stream (without seeing the handshake).
+ * Returns whether a FIN was recorded.
+ *
+ * This cannot wait until the flow is confirmed, because later packets do not show that the client has closed.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)

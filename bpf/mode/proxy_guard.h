@@ -40,7 +40,7 @@
 #include "mode/proxy_protocol.h"
 
 #define TARGET_COOKIE_SECONDS 125 /* Linux accepts a SYN cookie for up to 120 s; this adds a margin */
-#define FIN_WAIT_SECONDS 55 /* shorter than both Linux's TIME-WAIT and its default net.ipv4.tcp_fin_timeout */
+#define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
  * When this node takes over a peer's flow, it probes whether the target still has the connection. It waits at most 1/10
@@ -67,8 +67,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * In the state FLOW_GUEST_CLOSING, the target has sent a FIN, but the flow is still stored as half open because
-	 * the flow table was full. The time of the FIN was not recorded, so measure from the start of the flow instead.
+	 * Assume that the target sent its FIN at the start of the flow, because FLOW_GUEST_CLOSING does not record the
+	 * FIN's time. (This state is used for a closing flow that could not be confirmed because the table was full.)
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -106,10 +106,10 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Handles a FIN from the client. Sets the flag GUARD_FIN_TRUSTED if the data path will be able to tell when the target
- * acknowledges this FIN. That is normally possible only if the FIN's sequence number is known.
+ * Handles a FIN from the client. Sets GUARD_FIN_TRUSTED if Weir will be able to recognize the target's ACK of this FIN.
+ * For that, Weir normally needs the FIN's sequence number.
  *
- * Call this function before the FIN is applied to the flow.
+ * Call this function before setting FLOW_FIN_CLIENT on the flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -133,7 +133,10 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 	}
 }
 
-/* Records a FIN from either end of a confirmed flow in the flow's GUARD_* bits. */
+/*
+ * Records a FIN from the client or the target of a confirmed flow. may_be_closed() uses this information to decide
+ * whether the target may have closed its socket.
+ */
 __noinline int guard_note_fin(hook_context *context, struct packet *packet, struct flow *flow, enum direction direction)
 {
 	const struct settings *settings = settings_find();
@@ -148,10 +151,11 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether to keep blocking the client's packets on a flow that this node is taking over from a peer. The connection may
- * have closed just before the peer died, without this node being told. A forwarded packet could then open a new
- * connection without a PROXY header. So this node probes the target first, and blocks the packets briefly while it
- * waits for the answer. The first call starts the wait.
+ * Whether this node is still waiting for the target to answer a probe. The first call starts the wait. The client's
+ * packets are blocked during the wait.
+ *
+ * This node sends the probe when it takes over a peer's PROXY protocol flow. The connection may have closed just before
+ * the peer died. If so, a forwarded packet could open a new connection without a PROXY header.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -162,9 +166,10 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Record that the probe was sent, by making flow.answered nonzero. may_be_closed() also reads this field, as
-	 * the time of the target's FIN (GUARD_FIN_AGE). That time is unknown here, and it is safest to assume the
-	 * earliest possible time. So store 1.
+	 * Mark the probe as sent, by making flow->answered nonzero.
+	 *
+	 * The value is 1 because this field also stores the time of the target's FIN (GUARD_FIN_AGE). That time is
+	 * unknown here. 1 means "at the start of the flow", which is the safest assumption.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

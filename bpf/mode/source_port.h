@@ -20,9 +20,10 @@
 #include "select/listener.h"
 
 /*
- * How many source ports are tried for a new flow. Many tries may be needed if most ports are in TIME-WAIT at the
- * target. Such a port is safe to reuse only if the new SYN has a higher sequence number than the old connection. That
- * is true for fewer than half of these ports.
+ * The maximum number of source ports to try for a new flow.
+ *
+ * The limit is high because most ports may be in TIME-WAIT at the target. A SYN can reuse such a port only if its
+ * sequence number is above that of the old connection. The chance of that is below 50% per try.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
@@ -30,7 +31,8 @@
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
 /*
- * A half-open flow must be idle this long before a client with an unverified address may take the flow's source port.
+ * A new flow may take the NAT source port of a half-open flow. If the new client's address is unverified, the half-open
+ * flow must have been idle for this many seconds.
  */
 #define HANDSHAKE_SECONDS 2
 
@@ -79,11 +81,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that the target may still hold in TIME-WAIT. "sequence" is the new SYN's
- * sequence number. The target accepts the SYN only if that number is above the old connection's last sequence number.
+ * Returns the cost of reusing a source port that may be in TIME-WAIT at the target. The target accepts the new SYN only
+ * if its sequence number ("sequence") is above the old connection's last sequence number.
  *
- * "slot" stores only the top 5 bits of the old number, so only those bits are compared. The old connection may have
- * sent more data after they were stored. For safety, the SYN's top 5 bits must therefore be higher by at least 2.
+ * "slot" stores only the top 5 bits of the old number, so both numbers are compared as 5-bit values. The new value must
+ * be higher by at least 2. This margin allows for data that the old connection sent after the slot was written.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -234,11 +236,12 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it. "most" is the highest acceptable cost (enum port_cost).
+ * Frees a NAT source port by evicting the flow that holds it. Does nothing if the eviction would cost more than "most"
+ * (enum port_cost).
  *
- * "id" identifies the flow that needs the port. It is NO_FLOW for a new connection. Any other id belongs to a flow that
- * was imported from a peer or from before an upgrade. An imported flow cannot switch to another port. So it may ignore
- * "most", unless the flow that holds the port is established.
+ * For a new connection, pass NO_FLOW as "id". For a flow that is imported from a peer or during an upgrade, pass that
+ * flow's id. An imported flow cannot switch to another port, so it may also evict any non-established flow, whatever
+ * the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -255,9 +258,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's source NAT address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
- * nodes do. An index into the map "sources" could denote the same address. But lookups compare flow.source itself, so
- * the two encodings would not match each other.
+ * Whether the flow's NAT source address is its VIP.
+ *
+ * flow.source could encode that address in two ways: as SOURCE_VIP, or as an index into the map "sources". The caller
+ * must use SOURCE_VIP, as peer nodes do, because lookups compare the encoded values.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -279,9 +283,10 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a number that identifies the flow's target and the current jiffy. port_choose() stores this number when it
- * detects a SYN flood on the target. For the rest of that jiffy, port_choose() then skips the port search for
- * unverified clients of the target, and returns NEEDS_PROOF at once.
+ * Returns a value that means "this flow's target is under a SYN flood in the current jiffy".
+ *
+ * port_choose() stores the value when it detects a flood. While the stored value still matches, port_choose() skips the
+ * port search for clients whose address is unverified.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

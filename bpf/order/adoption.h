@@ -9,9 +9,11 @@
 #include "order/entry.h"
 
 /*
- * Updates a flow that is already in the new table with the idle time, flags and state that it has in the old table.
- * If the flow has ended in the old table, it is ended in the new table too. No close event is sent for this, so that
- * the end is not reported twice.
+ * During an upgrade, updates a flow that was already copied to the new flow table. The idle time, flags and state come
+ * from the old table.
+ *
+ * If the flow has ended in the old table, the copy is ended too. The copy sends no close event, so that the close is
+ * not reported twice.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -29,9 +31,10 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether this flow was already copied to the new table, and has ended there. An ended flow in the new table could also
- * be another connection with the same addresses and ports. So it counts as the copy only if its age is within 1/16 s of
- * this flow's age.
+ * Whether an upgrade has already copied this flow to the new flow table, and the copy has since ended.
+ *
+ * Another connection may have used the same addresses and ports. To rule that out, the ages of the flow and the copy
+ * must agree within 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -68,9 +71,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The flow being copied ("order") and the flow that is already in the new table are different
-		 * connections from the same client port. Keep the newer one. If their ages are equal, the copied flow
-		 * wins only if it is still established.
+		 * Two different connections use the same client port: "order" from the old flow table, and "flow" from
+		 * the new table. Keep the younger connection. On a tie, keep "order" only if it is established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -115,8 +117,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * A UDP flow uses the memory of "acknowledgment" for "target_checked", the time of the last check of its target.
-	 * Do not copy this time from the command, because some older Weir versions did not set it.
+	 * Copy the acknowledgment number for TCP only. For UDP, the same field (alias target_checked) holds the time
+	 * when the flow's target was last checked. Some older Weir versions did not set that time, so reinitialize it.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

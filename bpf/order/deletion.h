@@ -17,8 +17,8 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Marks the replica of a peer's flow as deleted. The deleted flow then counts toward this node's flow limit. Returns
- * false if that limit has been reached. Also returns false if the replica or its target no longer exists.
+ * Turns the replica of a peer's flow into a local flow that is marked as deleted. Returns false if this node's flow
+ * table is full, or if the replica or its target no longer exists.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -46,10 +46,10 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 }
 
 /*
- * A peer has deleted a TCP connection. Marks the connection as deleted on this node too.
+ * Marks a TCP connection as deleted on this node, after a peer has deleted it.
  *
- * To reset the connection, the peer sends keepalive probes to the client and the target. Each reply must then be
- * answered with an RST. If this node holds the VIP, the replies arrive here, so this node must send the RSTs.
+ * To abort the connection, the peer sends keepalive probes to the client and the target. If this node holds the VIP,
+ * their replies arrive here. The mark makes this node answer those replies with RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -58,8 +58,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random value: a NAT source port, or the sequence number offset of the SYN proxy.
- * is_same_connection() uses this value to distinguish successive connections from the same client port.
+ * Whether the flow's translation includes a randomly chosen value. That value is a NAT source port, or the sequence
+ * offset of a SYN-proxied flow (flow->scales is then nonzero). It lets is_same_connection() distinguish successive
+ * connections from the same client port.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {

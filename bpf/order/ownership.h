@@ -24,9 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow and a flow that a peer has reported may have started at the same time. The peer's report may
- * have been delayed by up to MAX_REPORT_DELAY_SECONDS, so the reported age may be too low by that much. Returns false
- * only if the local flow is older than the reported age plus that delay.
+ * Whether the local flow may have started at the same time as the flow in a peer's report. A delayed report understates
+ * the age of the peer's flow. So the local flow may be up to MAX_REPORT_DELAY_SECONDS older than the reported age.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -55,11 +54,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open, although this node has seen it close. This node must then keep
- * its flow until the peer has learned of the close.
+ * Whether a peer reports a full NAT connection as open, although this node has seen the connection close.
  *
- * So if the result is true, the caller must not store the peer's report as a replica. The replica would need the same
- * NAT source port as the local flow, and would evict the local flow to get it.
+ * If so, the caller must not store a replica of the peer's flow. The replica would evict the local flow, because both
+ * use the same NAT source port. The local flow must stay until the peer has learned of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -116,10 +114,12 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report is about a connection that has already ended. Suppose that peer A reports a connection, but
- * this node has a replica ("shadow") of a newer connection from the same client address and port, owned by peer B. The
- * client has then reused its port, so A's connection must be over. A may have missed the end, for example during a
- * network partition, or because it took the flow over from a dead node.
+ * Whether a peer's report ("order") is about a connection that has already ended.
+ *
+ * "shadow" is a stored replica with the same client address and port. If it is newer and belongs to another peer, the
+ * client has reused its port. So the reported connection must be over.
+ *
+ * A peer can miss the end of a connection during a network partition, or when it takes over from a dead node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -224,11 +224,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Handles a replica that arrives late. If a connection's packets reach this node before the replica does, the node
- * picks the connection up mid-stream (state PICKED_UP). In that case, this function takes over the peer's flow at once.
+ * Takes over a peer's flow immediately if the flow's packets reached this node before its replica did. Those packets
+ * have left a local flow in a PICKED_UP state.
  *
- * Normally the connection's next packet would trigger the takeover. But if the connection has already closed, no packet
- * will come, and the peer would count the connection as open until it times out.
+ * The takeover cannot wait for the next packet, because the connection may already have closed. The peer would then
+ * count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Makes health checks for direct server return take the same path as clients' packets, so that a target fails its check
- * if it lacks the VIP or the tunnel. A check cannot connect to the VIP, because the VIP may be an address of this host.
- * So the check connects to the target's own address. After the kernel has chosen the target's MAC, this code rewrites
- * the destination to the VIP. In the target's answers, it rewrites the VIP back to the target's address. If the VIP and
- * the target differ in address family, the packets are also converted between IPv4 and IPv6.
+ * Translates the packets of health checks for direct server return. A check must reach the target in the same way as a
+ * client's packet, so that it fails if the target lacks the VIP or the tunnel.
+ *
+ * A check cannot simply connect to the VIP, because the VIP may be an address of this host. So it connects to the
+ * target's own address, and the kernel fills in the target's MAC. This code then changes the destination address to the
+ * VIP. In replies, it changes the VIP back to the target's address.
+ *
+ * If the VIP and the target differ in address family, the packets are also converted between IPv4 and IPv6.
  */
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
@@ -23,9 +26,11 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 }
 
 /*
- * Returns whether a packet belongs to this health check. The check's map entry is kept after its socket closes, so that
- * the connection's last packets are still translated. Later, another connection may reuse the source port. This
- * function recognizes the new connection by the sequence number of its SYN, and marks the check as ended.
+ * Whether a packet belongs to this health check.
+ *
+ * A check's map entry outlives its socket, so that the last packets are still translated. Another connection may
+ * therefore reuse the check's source port. If this function sees a SYN with a different sequence number, it marks the
+ * check as ended.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {

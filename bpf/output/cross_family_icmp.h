@@ -174,7 +174,7 @@ __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *s
 __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct icmp_header *icmp, __u32 payload)
 {
 	struct answer *answer = answer_find();
-	struct packet quoted = {}; /* the packet that the error is about, as the error's recipient sent it */
+	struct packet quoted = {}; /* the original packet that caused the ICMP error */
 	__u32 header, bytes, protocol;
 	__u8 *body;
 
@@ -189,9 +189,10 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 		1;
 
 	/*
-	 * Build the quoted IP header at the start of the buffer, then move it behind the ICMP header. The quoted packet
-	 * travelled in the opposite direction to the error, so its addresses are the error's addresses, swapped.
-	 * answer_ip_header() does that swap.
+	 * Build the IP header of the packet that the ICMP error quotes, and move it behind the ICMP header.
+	 *
+	 * The quoted packet travelled in the opposite direction to the error. So pass the error's addresses to
+	 * answer_ip_header(), which swaps source and destination.
 	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));

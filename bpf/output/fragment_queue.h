@@ -50,8 +50,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * Waiting packets loop through a veth pair, and update queue->seen on each round. If that has not happened for
-	 * a second, they have all been lost, for example because the veth pair was set down. So reset the count.
+	 * Reset the count of queued packets if they have all been lost, for example because the queue's veth pair was
+	 * set down. Queued packets keep updating queue->seen, so a second without an update means that none is left.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
@@ -62,8 +62,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue->fragments)
 		queue->seen = now;
 	/*
-	 * Compare as signed, because the count can be negative. A packet that was presumed lost above may still leave
-	 * the queue later, and decrement the count.
+	 * Compare as signed, because queue->fragments can be negative. That happens if a delayed packet leaves the
+	 * queue after the count was reset to 0.
 	 */
 	if ((__s32)__sync_fetch_and_add(&queue->fragments, 1) >= max_waiting) {
 		__sync_fetch_and_add(&queue->fragments, -1);

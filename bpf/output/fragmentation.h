@@ -33,9 +33,11 @@ static __always_inline bool is_being_split(const hook_context *context)
 }
 
 /*
- * Lowers the segment size of a TCP GSO packet, so that its segments need no fragmentation. No BPF helper sets that size
- * directly. But inserting n bytes with bpf_skb_adjust_room() lowers the size by n. Removing those bytes with
- * BPF_F_ADJ_ROOM_FIXED_GSO then leaves the size at its lower value.
+ * Lowers the segment size (gso_size) of a TCP GSO packet, so that its segments need no fragmentation.
+ *
+ * No BPF helper sets gso_size directly, so this function calls bpf_skb_adjust_room() twice. The first call inserts n
+ * bytes, which lowers gso_size by n as a side effect. The second call removes the bytes, but keeps the new gso_size
+ * (BPF_F_ADJ_ROOM_FIXED_GSO).
  */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -61,9 +63,11 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * The caller will send this packet back to ingress, where TC must split it. But generic XDP runs first, and
-	 * cannot read skb->cb, so it would treat the packet as a new one. Our XDP program passes all fragments on to
-	 * TC. So set the More Fragments flag, to make the packet look like a fragment.
+	 * Set the More Fragments flag, so that our XDP program passes this packet on to TC, as it does with all
+	 * fragments.
+	 *
+	 * The packet is about to be re-injected at ingress, where TC will split it. Generic XDP sees the packet first,
+	 * and cannot read the mark in skb->cb. Without the flag, XDP would treat it as a new packet.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -124,9 +128,11 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 }
 
 /*
- * Turns the packet into its next fragment. If more fragments must follow, first sends a clone of the whole packet to
- * ingress, where this function runs again on the clone. cb[SPLIT_DONE] tells that run where its fragment starts.
- * Returns false if the packet must be dropped.
+ * Trims an oversized packet down to one fragment, which starts at the payload offset cb[SPLIT_DONE]. Returns false if
+ * the packet must be dropped.
+ *
+ * If more fragments are needed, this function first sends a clone of the whole packet to ingress. The next fragment is
+ * cut from that clone.
  */
 __noinline bool cut_next_fragment(hook_context *context)
 {

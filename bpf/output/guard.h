@@ -38,9 +38,10 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Detects a packet with more priority tags (VLAN 0, IEEE 802.1p) than parse() reads. This program cannot see the IP
- * header of such a packet, but the kernel strips all the tags and accepts it. An attacker could thus bypass the check
- * for loopback addresses. No host sends such a packet by accident.
+ * Whether a packet has more priority tags (VLAN 0, IEEE 802.1p) than parse() can skip.
+ *
+ * Weir cannot see the IP header of such a packet, but the kernel strips all the tags and accepts it. An attacker could
+ * use this to get past Weir's filter for loopback addresses. Legitimate hosts never send such packets.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {

@@ -118,10 +118,11 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. A host that uses full
- * NAT may keep forwarding disabled, so that clients cannot route packets directly to the targets. For this case, user
- * space creates a dummy interface that has forwarding enabled but never receives a packet. A lookup that failed for
- * this reason is repeated with the dummy as the incoming interface.
+ * Looks up a route, even if the incoming interface has IP forwarding disabled. A full NAT host may disable forwarding,
+ * so that clients cannot reach the targets directly.
+ *
+ * bpf_fib_lookup() fails on such an interface. This function then retries with a dummy interface as the incoming
+ * interface. User space creates the dummy with forwarding enabled; it never receives a packet.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -137,9 +138,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 /*
  * Whether the rewrite changes a packet's source to an address of this host.
  *
- * The own_addresses map is checked first. It may lack an address, because it is not updated while the daemon is
- * stopped. So an address that is not in the map is checked with a route lookup. That lookup cannot tell a local address
- * from an address without a route, so both count as local.
+ * This function checks the map own_addresses first. The map can be outdated while the daemon is stopped, so a route
+ * lookup serves as a fallback. The fallback also returns true for an unroutable address, because the kernel gives the
+ * same result as for a local address.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -178,7 +179,10 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		return;
 	}
 	result = fib_lookup(context, &fib);
-	/* A negative result means that the call itself failed. Neither branch runs, so the hop stays HOP_UNRESOLVED. */
+	/*
+	 * Store the result of the route lookup. If the BPF helper itself failed (result < 0), the hop stays
+	 * HOP_UNRESOLVED.
+	 */
 	if (result == BPF_FIB_LKUP_RET_SUCCESS || result == BPF_FIB_LKUP_RET_NO_NEIGH)
 		hop_from_fib(context, &rewrite->hop, &fib, result == BPF_FIB_LKUP_RET_SUCCESS);
 	else if (result >= 0)
@@ -275,14 +279,13 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
  * A next hop as an array of words, for hashing.
  *
  * Most clients are reached through a few routers, so their flows share a cache of next hops. A flow record stores only
- * a keyed 64-bit hash of its hop, and this hash selects the cache entry.
+ * a keyed 64-bit hash of its hop. This hash selects the cache entry.
  *
- * Reading the cache needs no lock. The reader copies the entry, hashes the copy, and compares the result with the
- * flow's hash. If the entry was replaced or is half written, the hashes differ, which counts as a cache miss.
+ * Readers take no lock. They copy the cache entry, hash the copy, and compare the result with the flow's hash. A
+ * replaced or half-written entry does not match, and counts as a cache miss.
  *
- * During the read, the flow record of client A may be reused for client B. To detect that, the record stores the hash
- * XORed with its client's address and port. The reader undoes the XOR with A's address and port. If the record now
- * belongs to B, this gives a wrong hash, and so a cache miss.
+ * The flow's hash is stored XORed with the client's address and port. So the comparison also fails if the flow record
+ * is reused for another client during the read.
  */
 union hop_words {
 	struct hop hop;

@@ -18,11 +18,10 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Decides whether a packet can be redirected to a link-local target, and returns a reason code.
+ * Returns REASON_LINK_LOCAL if a packet can be redirected to a link-local target, or else the reason why it cannot.
  *
- * A packet that cannot be redirected, such as an oversized one, is normally passed to the kernel's stack. That does not
- * work for a link-local target, because the stack would look for the target on the incoming interface. So such a packet
- * gets REASON_LINK_UNREACHABLE and is dropped.
+ * An oversized or otherwise unsuitable packet is dropped (REASON_LINK_UNREACHABLE). It cannot be left to the kernel's
+ * stack, because the stack would look for the target on the incoming interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {

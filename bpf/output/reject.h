@@ -224,12 +224,11 @@ struct answer_tag {
 };
 
 /*
- * Reduces the number of VLAN tags in the frame's data by one, if the data has any. The BPF helpers that resize a packet
- * work only if the IP header directly follows the Ethernet header.
+ * Pops one VLAN tag if the frame's data contains a tag. Saves the popped tag in *popped, so that the caller can restore
+ * it. The BPF helpers that resize a packet need the IP header directly behind the Ethernet header.
  *
- * At TC, a frame with two tags has its outer tag in the socket buffer's metadata, and its inner tag in the data.
- * bpf_skb_vlan_pop() discards the outer tag, and moves the inner tag into the metadata. This function saves the
- * discarded tag in *popped, so that the caller can restore it.
+ * At TC, the outer tag is in the skb's metadata, and only an inner tag is in the data. Popping the outer tag moves the
+ * inner tag into the metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -246,9 +245,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 /*
  * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload.
  *
- * The kernel cancels the offload only when the old headers are removed from the packet. So this function first makes
- * the packet HEADERS_MAX bytes too long. It then cuts HEADERS_MAX bytes from the front, right after the Ethernet
- * header, which removes the old headers.
+ * The kernel cancels the offload only when the old IP and transport headers are removed. So this function adds
+ * HEADERS_MAX extra bytes at the end of the packet, and then removes HEADERS_MAX bytes at the start of the IP packet.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -299,11 +297,11 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Sends an RST to the endpoint that this TCP segment was going to. This is used after Weir has deleted the segment's
- * flow, for example at an operator's request. (The caller resets the segment's sender.)
+ * Sends an RST to the destination of a TCP segment whose flow has been deleted, for example by an operator. The caller
+ * sends another RST to the segment's source.
  *
- * The segment already has valid sequence numbers, so this function only turns it into an RST. It then injects a copy at
- * ingress, so that the data path translates and forwards the copy as usual; see track_deleted().
+ * This function just sets the segment's RST flag, because the sequence numbers are already valid. It then injects a
+ * copy at ingress, where the copy is translated and forwarded; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {

@@ -30,8 +30,8 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	if (!saved || !answer || !arrival)
 		return 0;
 	/*
-	 * answer_ip_header() builds the header of a reply, so it swaps the addresses. To get a header from the client
-	 * to the VIP, pass it a packet from the VIP to the client.
+	 * The SYN must go from the client to the VIP. Store the two addresses in reverse, because answer_ip_header()
+	 * swaps source and destination.
 	 */
 	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));

@@ -7,11 +7,12 @@
 #include "output/obstacle.h"
 
 /*
- * Writing these two values to skb->cb marks a packet as already translated, so the egress program can skip its flow
- * lookup. The mark survives a redirect from one TC hook to the next. The stack and queueing disciplines overwrite it.
+ * A marker in skb->cb[0] and cb[1] that means "already translated". The egress program skips the flow lookup for a
+ * marked packet. The marker survives a redirect between TC hooks, but the IP stack and queueing disciplines overwrite
+ * it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* the stack never writes this value: it keeps small IP option lengths in cb[1] */
+#define SENT_MARK_1 0xffffffff /* cannot occur by accident: the IP stack stores only small option lengths in cb[1] */
 
 static __always_inline void mark_sent(hook_context *context)
 {
@@ -117,9 +118,11 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 }
 
 /*
- * Whether this fragment must go to the kernel's stack. That is the case if the MTU of the next hop is smaller than the
- * MTU of the incoming interface. The kernel (conntrack) may then have to reassemble the datagram and split it into
- * smaller fragments. So the kernel needs every fragment, even one that fits the next hop's MTU.
+ * Whether this fragment must go to the kernel's stack because the next hop has a smaller MTU than the incoming
+ * interface.
+ *
+ * The kernel (conntrack) may have to reassemble the datagram and split it into smaller fragments. For that it needs all
+ * fragments, including those that already fit the MTU.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

@@ -34,9 +34,11 @@ __noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
 }
 
 /*
- * Whether a segment's TCP checksum is valid. Check this before copying the payload into a new segment. The new segment
- * gets a fresh checksum, which would hide any corruption from the target. The check is skipped for fragments, for
- * checksums that the NIC has verified, and for partial checksums (checksum offload).
+ * Whether a segment's TCP checksum is valid. Call this before copying the payload into a new segment. Otherwise corrupt
+ * data would reach the target with a fresh, valid checksum.
+ *
+ * The check is skipped for fragments, for checksums that the NIC has verified, and for partial checksums (checksum
+ * offload).
  */
 __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 {

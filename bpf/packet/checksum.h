@@ -20,9 +20,8 @@
 /*
  * Folds a sum of up to 48 bits to 16 bits, with end-around carry.
  *
- * Multiplying by 0x0001000100010001 adds four copies of the sum, shifted left by 0, 16, 32 and 48 bits. So the top 16
- * bits of the product hold the total of the sum's 16-bit words. They also receive the carries from the lower bits,
- * which act as the end-around carry.
+ * The multiplication computes sum + (sum << 16) + (sum << 32) + (sum << 48). This adds up all 16-bit words of "sum" in
+ * the top 16 bits of the product. The carry from the lower bits serves as the end-around carry.
  */
 static __always_inline __u16 checksum_fold(__u64 sum)
 {

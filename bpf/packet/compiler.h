@@ -28,9 +28,11 @@ static __always_inline bool is_x86(void)
 }
 
 /*
- * Returns "pointer", and ensures that loads through the result happen after the load that produced "value". x86 always
- * keeps loads in order. arm64 does so only if the later load's address depends on the earlier load's result, so this
- * function creates such a dependency.
+ * A cheap read barrier: the CPU loads "value" before it reads through the returned pointer. The returned pointer equals
+ * "pointer".
+ *
+ * x86 never reorders loads. arm64 keeps two loads in order if the second address depends on the first result. So this
+ * function makes the pointer depend on "value".
  *
  * Call this function before comparing "value" with anything. After a test such as "value == 5", the compiler may
  * replace "value" with 5, which removes the dependency.

@@ -17,10 +17,10 @@
 #define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
 
 /*
- * Returns the maximum size before translation at which a packet still fits "mtu" after translation.
+ * Returns the largest packet size that still fits "mtu" after translation between IPv4 and IPv6.
  *
- * The sender of an IPv4 packet without the DF flag relies on routers to fragment the packet. IPv6 routers do not
- * fragment. So for such a packet, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4).
+ * For an IPv4 packet without the DF flag, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4). The sender
+ * expects routers to fragment such a packet, but IPv6 routers never do.
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {
@@ -56,8 +56,8 @@ static __always_inline bool translate_transport(hook_context *context, const str
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/*
-	 * hook_fix_checksum() assumes that the IPv6 addresses are rewritten in place, and has adjusted skb->csum for
-	 * that. Undo the adjustment, because the whole IP header is replaced instead.
+	 * hook_fix_checksum() has added the IPv6 address change to skb->csum. Subtract it again, because skb->csum is
+	 * updated separately when the whole IP header is replaced.
 	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
@@ -65,9 +65,10 @@ static __always_inline bool translate_transport(hook_context *context, const str
 }
 
 /*
- * Returns the fragment header of an IPv6 fragment. Returns NULL if another extension header follows the fragment
- * header. Translation would have to remove that extension header, which would shift the data of all later fragments.
- * Such a fragment therefore cannot be translated.
+ * Returns an IPv6 packet's fragment header if it is the last extension header, or else NULL.
+ *
+ * A fragment with further extension headers cannot be translated to IPv4. Removing those headers would change the
+ * offsets of all later fragments.
  */
 static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
 									 const struct packet *packet)

@@ -28,8 +28,8 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 }
 
 /*
- * Stores the ports of a first fragment. Like some other functions in this file, it is __noinline to keep the large
- * struct fragment_key out of the caller's stack frame.
+ * Stores the ports from a datagram's first fragment. This function is not inlined, to keep the large struct
+ * fragment_key out of the caller's stack frame.
  */
 __noinline int fragment_store_ports(struct packet *packet)
 {

@@ -6,7 +6,7 @@
 #include "packet/parse.h"
 #include "packet/rewrite.h"
 
-/* The types of ICMP errors (RFC 792) and the range of types of ICMPv6 errors (RFC 4443). */
+/* The ICMP error types (RFC 792), followed by the first and last ICMPv6 error type (RFC 4443). */
 #define ICMP_DESTINATION_UNREACHABLE 3
 #define ICMP_TIME_EXCEEDED 11
 #define ICMP_PARAMETER_PROBLEM 12
@@ -104,8 +104,9 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 	quote->key.source_port = ports->dest;
 	quote->key.destination_port = ports->source;
 	/*
-	 * A real ICMP error is addressed to the source of the quoted packet. Ignore any other error as forged.
-	 * quote->key is reversed, so its field "destination" holds the quoted packet's source.
+	 * Check that the ICMP error is addressed to the sender of the quoted packet. Otherwise the error is forged.
+	 *
+	 * The sender's address is in quote->key.destination, because quote->key has source and destination swapped.
 	 */
 	return same_address(quote->key.destination, packet->key.destination) ? REASON_NONE : REASON_ICMP_UNMATCHED;
 }
@@ -162,8 +163,9 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
  * Rewrites the packet that an ICMP error quotes. Returns the delta for the ICMP checksum, or -1 on failure.
  *
  * The quoted packet travelled in the opposite direction to the error, so "rewrite" is applied with source and
- * destination swapped. The flow's forwarding mode may already have changed the quoted transport header; mode_delta is
- * the checksum delta of those changes.
+ * destination swapped.
+ *
+ * If the caller has changed the quoted transport header, mode_delta must be the checksum delta of that change.
  */
 static __always_inline int quote_rewrite(hook_context *context, const struct packet *packet, const struct quote *quote,
 					 const struct rewrite *rewrite, __u32 mode_delta)
@@ -171,8 +173,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * In IPv4, the address change does not affect the ICMP checksum, because the updated checksum in the quoted IP
-	 * header cancels it out.
+	 * The delta for the ICMP checksum. For IPv4 it omits the address change, because the quoted IPv4 header's own
+	 * checksum changes by the opposite amount.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

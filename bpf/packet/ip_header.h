@@ -50,7 +50,10 @@ static __always_inline void ipv4_write(__be32 *words, const struct ip_fields *fi
 	words[2] = third | ~checksum_fold((__u64)first + second + third + from + to) << 16;
 	words[3] = from;
 	words[4] = to;
-	/* If the compiler merged these stores with those of ipv6_write(), Linux 7.3 would verify the program twice. */
+	/*
+	 * Keep the compiler from merging the stores above with those in ipv6_write(). Merged stores make Linux 7.3
+	 * verify the program twice.
+	 */
 	barrier();
 }
 
@@ -74,8 +77,8 @@ static __always_inline void ipv6_write(hook_context *context, struct ipv6hdr *ip
 /*
  * Writes the IP header and the EtherType. Returns false if the packet must be dropped.
  *
- * With CHECKSUM_COMPLETE, skb->csum holds the sum of the packet's bytes. This function adds the new header to that sum,
- * but does not subtract the bytes that it overwrites. The caller must ensure that those bytes are not in the sum.
+ * This function adds the new header to skb->csum, the checksum of the whole packet (CHECKSUM_COMPLETE). If the new
+ * header overwrites an old one, the caller must first subtract the old header from skb->csum.
  */
 static __always_inline bool ip_write(hook_context *context, __u8 family, const struct ip_fields *fields,
 				     const __be32 *from, const __be32 *to)

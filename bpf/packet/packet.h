@@ -105,7 +105,10 @@ static __always_inline void key_reverse(struct flow_key *to, const struct flow_k
 	to->destination_port = from->source_port;
 }
 
-/* Reads the EtherType with one load. As a member of a packed struct, it would be read byte by byte. */
+/*
+ * Reads the EtherType with one load. Without the cast, the compiler would read it byte by byte, because struct ethhdr
+ * is packed.
+ */
 static __always_inline __be16 ethertype(const struct ethhdr *ethernet)
 {
 	return *(const __be16 *)((const void *)ethernet + offsetof(struct ethhdr, h_proto));
@@ -122,9 +125,10 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. Normally the DF flag forbids this, and the sender gets an ICMP
- * "fragmentation needed" instead. That error would not help a client on this host, because Linux learns no path MTU for
- * the loopback interface. So DF is ignored for IPv4 UDP from such a client.
+ * Whether this host may fragment the packet. Normally the DF flag forbids that.
+ *
+ * DF is ignored for IPv4 UDP from a client on this host. An ICMP "fragmentation needed" would not help such a client,
+ * because Linux learns no path MTU for the loopback interface.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

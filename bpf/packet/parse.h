@@ -256,7 +256,7 @@ static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 	return ip->version == 6 && ip->saddr.in6_u.u6_addr32[0] && ip->daddr.in6_u.u6_addr32[0];
 }
 
-/* Whether the packet is TCP or UDP, and its lengths allow for the transport header. */
+/* Whether the packet is TCP or UDP, and is long enough for that protocol's header according to its length fields. */
 static __always_inline bool has_plain_transport(const struct packet *packet, const void *transport)
 {
 	const __u32 header = ip_header_length(packet->family);
@@ -269,8 +269,8 @@ static __always_inline bool has_plain_transport(const struct packet *packet, con
 }
 
 /*
- * Copies the header fields of a frame from frame_of(). They are meaningful only if has_plain_headers() is true.
- * "family" must be a compile-time constant.
+ * Copies a frame's header fields into *packet. "frame" must come from frame_of(), and "family" must be a compile-time
+ * constant. The copied fields are valid only if has_plain_headers() accepts the frame.
  */
 static __always_inline void read_plain_headers(struct packet *packet, const void *frame, enum family family)
 {

@@ -137,10 +137,11 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 }
 
 /*
- * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
- * does. If the caller has changed the transport header, for example its sequence numbers, mode_delta must be the
- * checksum delta of those changes. Returns false on failure; the caller must then drop the packet. The rewrite does not
- * fail if the packet was parsed successfully.
+ * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL.
+ *
+ * If the caller has changed the transport header, mode_delta must be the checksum delta of that change.
+ *
+ * Returns false if the packet must be dropped. That does not happen to a packet that was parsed successfully.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

@@ -20,11 +20,10 @@ enum option_kind {
 };
 
 /*
- * Reads the TCP option at offset "at", and returns the offset of the next option. If the option at "at" is of the given
- * kind, returns the next offset as a negative number. Returns 0 if the options end here or are malformed.
+ * Skips the TCP option at offset "at", and returns the offset of the next option. The result is negated if the skipped
+ * option is of the given kind. Returns 0 if the options end here or are malformed.
  *
- * This is a global BPF function, so the verifier checks it only once. An inlined function would be checked again for
- * each path through the earlier options.
+ * This function is global, so that the BPF verifier checks it only once instead of once per code path.
  */
 __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {

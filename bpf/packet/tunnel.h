@@ -22,8 +22,8 @@ static __always_inline __u32 tunnel_entropy(__be32 client, __be16 client_port)
 }
 
 /*
- * Returns the source address for a tunnel's outer header, or NULL if there is none. "index" is the field "source" of
- * struct tunnel, and "target_index" is the flow's target.
+ * Returns the source address for a tunnel's outer header, or NULL if there is none. "index" selects the address in the
+ * map "sources". If "index" is 0, the source address of the route to the target is used.
  */
 static __always_inline const __be32 *tunnel_source(__u32 index, __u32 target_index, __u8 family)
 {
@@ -54,8 +54,9 @@ static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
 	/*
-	 * Mix the flow's hash into the outer IP ID. Two clients may use the same inner ID, and their packets get the
-	 * same outer addresses. If the inner ID were just copied, the target could mix up the two clients' fragments.
+	 * Derive the outer IP ID from the inner ID and the flow's hash (outer->label). The inner ID alone is not
+	 * unique, because all clients share the tunnel's outer addresses. The target could then mix up fragments from
+	 * different clients.
 	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 }

@@ -94,17 +94,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * This write fails if another CPU has just seen the target acknowledge an earlier copy of the header.
-		 * The target then needs no further copy.
+		 * Save the flow, and send the PROXY header only if that succeeds. The write fails if another CPU has
+		 * just processed the target's ACK of the header, so there is no need to resend it.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The PROXY header is about to overwrite this packet. If the packet's data cannot be sent along with the
-	 * header, save the data by sending a clone of the packet to TC ingress. The clone then passes through this
-	 * function too. It finds that the header has just been sent, and is queued (STEP_HOLD_SEGMENT above).
+	 * The PROXY header is about to overwrite this packet. If the packet's data cannot be sent together with the
+	 * header, keep the data by re-injecting a clone at ingress. The clone will be queued until the target
+	 * acknowledges the header (STEP_HOLD_SEGMENT).
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
@@ -172,9 +172,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * With SNI routing, Weir's SYN proxy has buffered the client's TLS ClientHello to choose the target.
-		 * The flow is established only when the target has acknowledged those bytes too, and the SYN proxy
-		 * handles that. So here, only record that the header has arrived.
+		 * Record that the target has received the PROXY header, but leave this SNI-routed flow half open. The
+		 * SYN proxy marks the flow as established later, when the target has also acknowledged the buffered TLS
+		 * ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -186,9 +186,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * The flow table may still hold an older connection with the same addresses and ports. This SYN-ACK
-		 * proves that the target no longer has the older connection. So end the older connection's flow. Do so
-		 * even if the SYN-ACK has the wrong acknowledgment number.
+		 * End any older flow with the same addresses and ports. The target's SYN-ACK proves that the older
+		 * connection is gone, even if the SYN-ACK has the wrong acknowledgment number.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))

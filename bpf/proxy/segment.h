@@ -37,8 +37,8 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
  * Returns how many payload bytes of the client's packet can be sent in the same segment as the PROXY header: either all
  * or none.
  *
- * A packet with a FIN is never combined with the header. Weir starts to track this flow's FINs only after the target
- * has acknowledged the header, so it would miss a FIN that is sent together with the header.
+ * Returns 0 for a packet with a FIN. Weir would miss that FIN, because it tracks FINs only after the target has
+ * acknowledged the header.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

@@ -17,7 +17,7 @@
 
 #include "select/load.h"
 
-#define LIMIT_TRIES 8 /* a try fails only if another CPU has changed the bucket meanwhile */
+#define LIMIT_TRIES 8 /* the maximum number of compare-and-swap attempts on a token bucket */
 
 enum limit_action {
 	LIMIT_TAKE, /* takes a token */
@@ -38,14 +38,16 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read *full_at before the clock. Otherwise another CPU could update *full_at in between, using a later
-		 * time. The value could then look too far in the future, and the check below would refill the bucket.
+		 * Read *full_at before reading the clock. In the opposite order, another CPU could advance *full_at
+		 * beyond now + capacity. The code below would treat that value as invalid, and wrongly refill the token
+		 * bucket.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * Even an empty bucket is full again after the time "capacity". If *full_at is further in the future,
-		 * it was computed with a different rate. In that case, start over with a full bucket.
+		 * "before" is the time at which the token bucket will be full. Treat the bucket as full if that time
+		 * has passed or is invalid. A time beyond now + capacity is invalid: it is left over from a different
+		 * rate setting.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
@@ -101,8 +103,10 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether the per-client rate limit (if "source" is true) or the per-target rate limit applies to this flow. A limit
- * can be configured to count only completed TCP handshakes (SETTINGS_PROVEN_*). It then does not apply to UDP.
+ * Whether a rate limit applies to this flow. "source" selects the per-client limit (true) or the per-target limit
+ * (false).
+ *
+ * UDP flows are exempt if the limit counts only completed TCP handshakes (SETTINGS_PROVEN_*).
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {

@@ -5,7 +5,10 @@
 
 #include "packet/interface.h"
 
-/* Whether a port has a flag in the port filter. Pass the TCP flag; for UDP, the next higher bit is tested. */
+/*
+ * Tests a port's bit in the bitmap "ports". tcp_bit is PORT_LISTENER_TCP or PORT_TARGET_TCP. If the protocol is UDP,
+ * the corresponding UDP bit is tested instead.
+ */
 static __always_inline bool port_filter_has(__be16 port, __u8 protocol, enum port_bit tcp_bit)
 {
 	__u32 number = bpf_ntohs(port), index = number >> 4;
@@ -51,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a target's reply in full NAT. Such a reply is addressed to one of Weir's NAT source
- * addresses. cannot_be_vip() works for these addresses too, because its filter contains them as well as the VIPs.
+ * Whether a packet may be addressed to one of Weir's NAT source addresses, as a target's reply in full NAT is. Despite
+ * its name, cannot_be_vip() covers NAT source addresses as well as VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -116,14 +119,13 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, a packet on the loopback interface (lo) counts as addressed to this host without a map
-	 * lookup. The reason is that a client on this host may use a new VIP before user space has added the VIP to the
-	 * map. Loopback addresses such as 127.0.0.1 are still looked up, because a target may be listening there.
+	 * With :local-clients, assume that a packet on the loopback interface (lo) is addressed to this host. A local
+	 * client can then use a new VIP even before user space has added it to the map own_addresses. Addresses such as
+	 * 127.0.0.1 are still looked up, because a target may be listening there.
 	 *
-	 * This shortcut can capture the wrong traffic, so only :local-clients enables it. For example, an address is
-	 * routed to lo but not assigned to this host, and a local server uses that address with the listener's port.
-	 * The listener then takes that server's traffic. To avoid this, an operator can list "lo" in :interfaces
-	 * instead of setting :local-clients. Listing "lo" requires :xdp-mode :auto or :tc.
+	 * The assumption is wrong for an address that is routed to lo but not assigned to this host. The listener could
+	 * then steal traffic from a local server on that address. To avoid this, operators can list "lo" in :interfaces
+	 * instead of setting :local-clients. That requires :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

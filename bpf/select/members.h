@@ -22,8 +22,8 @@
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. A configuration cannot list more targets than this in one
- * group. However, one listed DNS name can resolve to many addresses, so a group can still be larger.
+ * The maximum number of targets that a linear search of a group visits. The configuration has the same limit per group.
+ * A group can exceed it only through DNS names that resolve to several addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -32,8 +32,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * has_slot() searches a Maglev table part by part, and stops after this many parts. That covers 86 * 96 = 8,256 slots,
- * which is enough for the table size 8,209. Larger tables always have a member list, so they need no such search.
+ * The maximum number of chunks that has_slot() searches in a Maglev table. 86 chunks of 96 slots cover a table of 8,209
+ * slots. Larger tables are never searched, because their targets are always listed in the map "members".
  */
 #define PARTS_SEARCHED 86
 
@@ -46,7 +46,10 @@ static __always_inline int member_word(__u32 position)
 	return word ? (__u16)(*word >> 16 * (position % SLOTS_IN_WORD)) : -1;
 }
 
-/* The position and size of a Maglev table's list in the map "members". Both counts are 0 if the table has no list. */
+/*
+ * Describes the list of a Maglev table's targets in the map "members". If the table has no such list, "active" and
+ * "draining" are 0.
+ */
 struct member_list {
 	__u32 first;
 	__u32 active;
@@ -139,7 +142,9 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 
 /*
  * Returns a Maglev table's nth target, or -1 if n is past the end. Call it with n = 0, 1, 2, ... to visit all targets.
- * The targets come from the member list, which includes draining targets. A table without a list is read slot by slot.
+ *
+ * It reads the table's target list in the map "members", which includes draining targets. If there is no such list, it
+ * returns the target in slot n.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -152,9 +157,9 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 
 /* The tests that may_serve() can apply to the target of an existing flow. */
 enum serving {
-	SERVES_NEW,   /* passes if the target accepts new connections */
-	SERVES_DATAGRAMS, /* for UDP flows: passes if the target is active or draining */
-	SERVES_IF_SELECTED,   /* passes if the Maglev table selects this target for the packet */
+	SERVES_NEW,   /* tests whether the target accepts new connections */
+	SERVES_DATAGRAMS, /* for UDP flows: tests whether the target is active or draining */
+	SERVES_IF_SELECTED,   /* tests whether the Maglev table selects this target for the packet */
 };
 
 /* Whether an existing flow may keep its target for this packet. "how" selects the test that the target must pass. */

@@ -66,10 +66,12 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns a client's entry in the cache of first choices. A new client enters the persistence table only when a
- * handshake completes. Until then, this small cache keeps the client's parallel connections on one target, even with
- * round robin or least-connections. Its entries last one to two seconds. A SYN flood can evict them, but cannot touch
- * the persistence table.
+ * Returns the cache entry that remembers the first target chosen for a new client.
+ *
+ * A client enters the session persistence table only when a handshake completes. Until then, this small cache sends the
+ * client's parallel connections to one target, even with round robin or least-connections.
+ *
+ * Cache entries last one to two seconds. A SYN flood can evict them, but cannot affect the persistence table.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -113,9 +115,8 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Prepares to retry a connection on another target. The search starts at a Maglev slot that depends only on the
- * client's address. So all of a client's parallel connections retry on the same target, even before one of them has
- * updated the persistence entry.
+ * Makes the search for a retry target start at a Maglev slot that depends only on the client's address. A client's
+ * parallel connections therefore all retry on the same target, even before session persistence has stored that target.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

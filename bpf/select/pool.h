@@ -23,7 +23,10 @@
 
 /* The search for the least loaded target stops after this many targets, unless all of them are full. */
 #define LEAST_SAMPLE 64
-/* The number of targets per compare_members() call. Batching helps because a call costs as much as a comparison. */
+/*
+ * The number of targets per compare_members() call. Targets are batched because the call overhead is as large as the
+ * work for one target.
+ */
 #define LEAST_BATCH 8
 /* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
 #define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
@@ -55,8 +58,8 @@ struct search {
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
 	/*
-	 * The target that the Maglev table selected. It wins if several targets have the same load. The table selects
-	 * targets in proportion to their weights, so such ties follow the weights too.
+	 * The tie-breaker: this target wins if several targets have the same load. It comes from the Maglev table, so
+	 * ties are distributed in proportion to the targets' weights.
 	 */
 	__u16 preferred;
 	bool has_room; /* the best target's connections plus pending handshakes are below its limit */
@@ -93,8 +96,8 @@ static __always_inline void compare_member(struct search *search, __u32 n)
 }
 
 /*
- * Compares "count" targets, but at most LEAST_BATCH, starting at number "first". Returns whether the best target so far
- * has spare capacity.
+ * Runs one batch of the search for the least loaded target. Examines min(count, LEAST_BATCH) targets, starting at
+ * position "first". Returns whether the best target so far has spare capacity.
  */
 __noinline bool compare_members(struct search *search, __u32 first, __u32 count)
 {
@@ -102,7 +105,10 @@ __noinline bool compare_members(struct search *search, __u32 first, __u32 count)
 		return true;
 #pragma clang loop unroll(disable)
 	for (__u32 i = 0; i < LEAST_BATCH && i < count; i++) {
-		/* The verifier must see the limit LEAST_BATCH, so keep the compiler from merging it with "count". */
+		/*
+		 * Keep the compiler from merging the two loop conditions. The BPF verifier needs the constant bound
+		 * LEAST_BATCH.
+		 */
 		barrier_var(count);
 		compare_member(search, first + i);
 	}
@@ -137,17 +143,14 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 }
 
 /*
- * Returns the target of a datagram for a :per-datagram listener, which balances each datagram separately. Returns -1 if
- * there is no target.
+ * Selects a target for one datagram of a :per-datagram listener. Returns -1 if there is no target.
  *
- * The flow hash cannot select the Maglev slot, because it is the same for all datagrams of a client socket. A counter
- * (*turn) selects the slot instead. Round robin uses the counter directly, and the other algorithms hash it first.
- * Fragments use the IP identification instead of the counter, so that all fragments of a datagram reach one target.
+ * The counter *turn selects the Maglev slot, because the flow hash is the same for all datagrams of a socket. Round
+ * robin uses the counter directly, and the other algorithms hash it first. Fragments use their IP ID instead, so that
+ * all fragments of a datagram reach one target.
  *
- * Do not replace the counter with a random number. If the fast path cannot reach the selected target, it passes the
- * datagram to the slow path or TC. This function then runs a second time for the same datagram. With a random number,
- * the second run would usually select another target. Targets that need the slow path would then get too little
- * traffic.
+ * Do not replace the counter with a random number. If the fast path cannot reach the selected target, the slow path
+ * repeats the selection, and must get the same result. Otherwise that target would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

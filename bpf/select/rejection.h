@@ -14,9 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
  *
- * A packet that is dropped with "no target" is a special case. It may belong to a peer's valid flow, whose target this
- * node does not know yet. An error would end that flow. So the error is sent only if the whole target group has no
- * usable target.
+ * REASON_NO_TARGET is answered only if the whole target group has no usable target. Otherwise the packet may belong to
+ * a peer's flow whose target this node does not know yet. An answer would abort that valid connection.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -100,8 +100,8 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 }
 
 /*
- * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This limit
- * applies once the client has begun to send its ClientHello. Until then, the shorter hello->timeout applies.
+ * Returns the timeout for a client that has sent only part of its ClientHello, in jiffies from the end of the TCP
+ * handshake. A client that has sent nothing gets the shorter hello->timeout.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {

@@ -145,8 +145,9 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * Probably a later segment of a new connection, which arrived before the first segment. It is dropped, because
-	 * it could be forged. The cookie proves little here: any stream offset up to HELLO_ROOM passes the check.
+	 * The segment seems to belong to a new connection, but has overtaken the connection's first segment. It is
+	 * dropped, because the SYN cookie can be verified reliably only on the first segment. For later segments, the
+	 * check must accept any stream offset up to HELLO_ROOM, which makes forgery easier.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -175,16 +176,17 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * "offset" is the segment's position in the client's stream, derived from the SYN cookie. At offset 0, the
-	 * cookie is valid, and the segment normally opens a new connection. But if an SNI-routed flow already exists,
-	 * the segment belongs to that flow, unless the client has sent a new SYN (FLOW_REOPENING).
+	 * An offset of 0 means that this is the client's first segment, with a valid SYN cookie. Open a new connection,
+	 * unless the segment belongs to an existing SNI-routed flow. An existing flow is ignored if the client has
+	 * since sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING is set if a new SYN has matched this flow. A new connection cannot have an offset above
-	 * HELLO_ROOM yet. So a larger offset shows that the old connection is still in use: clear the flag. Do not
-	 * clear it on a closing flow, where this segment may just be a late one.
+	 * Clear FLOW_REOPENING ("a new SYN has matched this flow") if the client is still using the old connection. A
+	 * stream offset above HELLO_ROOM proves that, because a new connection cannot have sent so many bytes yet.
+	 *
+	 * A closing flow keeps the flag, because the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -264,8 +266,9 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers if necessary. A copy of this packet then circulates as their clock (see tick.h). The
-	 * copy is also the template for the segments that the timers send, so skip a packet that has IP options.
+	 * Start the SNI timers if they are not running. They are driven by a copy of this packet, which loops through a
+	 * veth pair (see tick.h). A packet with IP options is unsuitable, because the timers also build their TCP
+	 * segments from that copy.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -285,9 +288,11 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the half-open flow in "entry" time out now. Otherwise the flow could delay a drain of the target, because each
- * retransmitted SYN restarts the timeout. The flow is not removed here: the expiry timer must still find it, in order
- * to report the failed handshake.
+ * Backdates the half-open flow in "entry", so that it times out now. The expiry timer then removes the flow and reports
+ * the failed handshake.
+ *
+ * Without this, the flow could delay a drain of its target, because each retransmitted SYN has extended the flow's
+ * timeout.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

@@ -80,9 +80,9 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target did not accept our SYN, because it still has an earlier connection from this client port, most
-	 * often in TIME-WAIT. Answer with an RST, which ends that connection (RFC 9293 section 3.5.1). The next SYN can
-	 * then succeed. After the first failed attempt, resend the SYN at once instead of after the usual delay.
+	 * The target still has an old connection from this client port, usually in TIME-WAIT, so it did not accept our
+	 * SYN. Send an RST to end the old connection (RFC 9293 section 3.5.1). If this was our first SYN, also make the
+	 * retransmission timer fire now.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -130,7 +130,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
-	} else if (flags & TCP_FIN) { /* after its FIN, the target may still read the bytes that we have buffered */
+	} else if (flags & TCP_FIN) { /* only record the FIN: the target can still receive the buffered bytes */
 		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
@@ -186,9 +186,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * The MSS that this host offers to clients may have been lowered after this client's handshake. The client
-	 * would then still use the old, larger MSS. The time of the handshake is not stored, but the timeouts below add
-	 * up to its maximum age. So assume that the client is affected if the MSS was lowered within that period.
+	 * Return true if this client may still use an MSS that is too large. That is possible if Weir lowered its
+	 * advertised MSS after the client's handshake. The time of the handshake is not stored, so assume the worst
+	 * case: the handshake is as old as the sum of the timeouts below.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

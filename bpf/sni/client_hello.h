@@ -239,8 +239,8 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
 __noinline bool sni_route_find(struct hello *hello)
 {
 	/*
-	 * Build the map key in scratch memory: before Linux 6.2, the verifier refuses a key that a function argument
-	 * points to.
+	 * The map key is built in this per-CPU scratch memory. Before Linux 6.2, the verifier does not accept a pointer
+	 * argument of the function as a map key.
 	 */
 	struct hello_scratch *binding = hello_scratch_find();
 	const struct route *route;

@@ -50,11 +50,10 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 
 /*
  * Returns the length of a SYN cookie period in jiffies. A cookie is valid during the period in which it was issued, and
- * during the next one.
+ * during the next period.
  *
- * A period is at least as long as the ClientHello timeout, so that the cookie is still valid when the ClientHello
- * arrives. The cookie is the only way to validate the ClientHello if the client's ACK was lost, or if the handshake's
- * table entry was evicted.
+ * A period is at least as long as the ClientHello timeout, because the cookie may have to be checked when the
+ * ClientHello arrives. That happens if the client's ACK was lost, or if the connection's table entry was evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {

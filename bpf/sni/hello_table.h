@@ -140,12 +140,11 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot in which an evicted connection can be marked for a reset. The mark is the connection's SYN cookie.
- * An empty slot holds 0.
+ * Returns the slot that records whether an evicted connection must be reset. The slot holds the connection's SYN cookie
+ * if so, and 0 if it is unused.
  *
- * An eviction may discard bytes that this host has already acknowledged. The client will not resend them, so its
- * connection would hang. Such a connection is marked, and its next segment is answered with an RST. Other evicted
- * connections are not reset.
+ * A reset is needed only if the eviction discarded bytes that this host had already acknowledged. The client will not
+ * resend those bytes, so the connection would hang. Weir therefore answers the client's next segment with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -177,9 +176,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * This connection may have been evicted earlier and marked for a reset (see eviction_note()). Remove the mark.
-	 * The client is now resending its data from the start, so the bytes that the eviction discarded will arrive
-	 * again.
+	 * Cancel any reset that is pending from an earlier eviction of this connection (see eviction_note()). The reset
+	 * is no longer needed, because the client is resending all its data from the start.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Records each flow's SNI route, so that the route can be shown when connections are listed. The flow record has no
- * space left, so the route is kept in an array indexed by flow ID.
+ * space left, so the routes are kept in an array indexed by flow ID.
  *
- * The stored value (a "mark") is hash(route name) XOR the flow's TCP sequence offset. A reader recovers the hash by
- * XORing the mark with the offset again. A mark need not be cleared when its flow ends: the next flow with the same ID
- * has a different offset, so the old mark yields a hash that matches no route.
+ * Each element holds hash(route name) XOR the flow's TCP sequence offset. Thanks to the XOR, an element need not be
+ * cleared when its flow ends. A later flow with the same ID has a different offset, so the stale element decodes to no
+ * known route.
  *
- * The marks survive an upgrade, so the formula must not change.
+ * The array survives an upgrade, so the formula must not change.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H

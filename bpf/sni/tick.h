@@ -15,8 +15,9 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * How many times to try waking a connection whose timer has expired. Each try injects an empty segment, one second
- * after the last. If all tries fail, the listener or interface must have been removed, and the connection is abandoned.
+ * The maximum number of attempts to trigger a connection's timeout handler. Each attempt injects an empty TCP segment,
+ * at intervals of one second. If the handler never runs, the listener or interface must have been removed, so the
+ * connection is abandoned.
  */
 #define WAKEUP_TRIES 5
 
@@ -35,8 +36,8 @@ static __always_inline bool is_recent(__u32 time, __u32 duration)
 }
 
 /*
- * Starts the SNI timers, unless they are running. A copy of the current packet is sent into a veth pair, where it
- * circles 20 times per second. On each round, tick() checks for expired timers.
+ * Starts the SNI timers, unless they are running. To drive the timers, a copy of the current packet loops through a
+ * veth pair. That copy triggers tick() 20 times per second.
  */
 static __always_inline void tick_start(hook_context *context, const struct settings *settings)
 {
@@ -83,9 +84,10 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Handles the timer packet, which loops through a veth pair to drive SNI timeouts. Starts the timeout handling of each
- * connection whose timer has expired, then sends the packet around again. If there are several timer packets, they
- * share the work through state->cursor.
+ * Triggers the timeout handler of each SNI connection whose timer has expired.
+ *
+ * This function is driven by a packet that loops through a veth pair, and it sends that packet around again. If several
+ * such packets exist, each continues the scan at state->cursor.
  */
 static __always_inline int tick(hook_context *context)
 {

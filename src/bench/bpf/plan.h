@@ -44,7 +44,10 @@ struct plan {
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
 	__u32 client;
-	/* The flow number of the last frame. The top bit, PLAN_ANSWERS, is set until the reply has been written. */
+	/*
+	 * The flow number of the last frame. The top bit (PLAN_ANSWERS) means that the frame's reply must still be
+	 * generated.
+	 */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;

@@ -280,10 +280,12 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Gives the flows random idle times, to imitate steady traffic. A packet updates flow.seen at most once a second, so
- * under steady traffic only some packets pay for that write. If all flows had the same idle time, a short benchmark run
- * would update either all flows or none. The idle times stay below half a second, which leaves the other half of the
- * second for the run.
+ * Gives the flows random idle times, to imitate steady traffic.
+ *
+ * The data path updates a flow's timestamp at most once a second, so only some packets pay for that write. With equal
+ * idle times, a short benchmark run would update either all timestamps or none.
+ *
+ * The idle times are below 0.5 s, so a run can take another 0.5 s before any flow has been idle for a full second.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

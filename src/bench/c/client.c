@@ -134,9 +134,8 @@ static void measure(int connections, double seconds)
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
 	/*
-	 * The measurement already includes the CPU time of the pending handshakes, so let them finish and count them.
-	 * Wait only briefly, because the wait is part of the measured time. A long wait for a stalled handshake would
-	 * lower the measured rate.
+	 * Let the pending handshakes finish, because their CPU time is already part of the measurement. Limit the wait,
+	 * so that a stalled handshake does not lower the measured rate much.
 	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,

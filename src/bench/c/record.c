@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* record NAME: performs a full TLS handshake in memory, and writes each flight (one side's messages) to a file. */
+/*
+ * Usage: record NAME
+ *
+ * Performs a full TLS handshake in memory, with NAME as the server name. Writes each flight of handshake messages to a
+ * file.
+ */
 #include "talk.h"
 
 int main(int count, char **arguments)

@@ -17,8 +17,8 @@ static void listen_on(const char *port, int poll)
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
 	/*
-	 * Pass is_server = false, because this is a listening socket. Accepted connections have is_server = true, so
-	 * the event loop can tell the two apart.
+	 * Register the listening socket with is_server = false. The event loop uses this flag to distinguish listening
+	 * sockets (false) from accepted connections (true).
 	 */
 	talk_new(listener, poll, NULL, false);
 }

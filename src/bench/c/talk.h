@@ -26,7 +26,7 @@ struct talk {
 	bool has_shaken;
 	SSL *tls;   /* NULL if a recorded handshake is replayed instead of real TLS */
 	int flight; /* the index of the current flight (the handshake messages that one side sends in one go) */
-	size_t at;  /* how many bytes of those handshake messages have been sent or received */
+	size_t at;  /* the number of bytes of the current TLS flight that have been sent or received */
 	double began;
 	long received; /* bytes received after the handshake */
 };

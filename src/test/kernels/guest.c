@@ -138,7 +138,10 @@ static void explain_program(const char *directory, const char *name, const char 
 	bpf_object__for_each_program(program, object)
 	{
 		bpf_program__set_autoload(program, !strcmp(only, bpf_program__name(program)));
-		/* At log level 0, libbpf requests the verifier's log only after a load has failed. */
+		/*
+		 * Provide a buffer for the verifier's log. At the default log level, libbpf fills the buffer only if
+		 * the load fails.
+		 */
 		bpf_program__set_log_buf(program, log_text, sizeof(log_text));
 	}
 	if (bpf_object__load(object)) {
@@ -197,8 +200,8 @@ static void attach(int interface, int peer)
 	LIBBPF_OPTS(bpf_link_create_opts, no_options);
 
 	/*
-	 * Attach in native mode first. Only then does BPF_PROG_TEST_RUN accept "interface" as the ingress interface of
-	 * a test packet.
+	 * Attach XDP to "interface" in native mode. Without this, BPF_PROG_TEST_RUN would later reject it as the
+	 * ingress interface of test packets.
 	 */
 	check(!bpf_xdp_attach(interface, program_of("weir_xdp"), XDP_FLAGS_DRV_MODE, NULL), "attach: weir_xdp, native");
 	check(!bpf_xdp_attach(peer, program_of("weir_xdp"), XDP_FLAGS_SKB_MODE, NULL), "attach: weir_xdp, generic");

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include "abi/abi.h"
 
-/* Prints "ok" or "FAIL" followed by the description, and returns the parameter "fine". */
+/* Prints "ok" if "fine" is true and "FAIL" otherwise, followed by the text "what". Returns "fine". */
 bool check(bool fine, const char *what);
 
 /* Returns the loaded map with this name, or NULL. */

@@ -18,7 +18,7 @@
 #define SLOTS_IN_WORD 4 /* must match the value in bpf/abi/config_maps.h */
 #define LISTENER_PORT 80
 #define TARGET_PORT 8080
-#define CLIENT "\x02\0\0\0\0\x02" /* a neighbour's MAC ends with the same number as its IP address */
+#define CLIENT "\x02\0\0\0\0\x02" /* the MAC address of the client, 10.0.0.2 */
 #define TARGET "\x02\0\0\0\0\x03"
 
 enum tcp_flag {
@@ -176,8 +176,11 @@ static bool step(const char *program, int interface, int family, struct frame fr
 }
 
 /*
- * Sends a handshake and one more segment from the target. The program "there" handles the client's packets, and "back"
- * handles the target's. Returns whether the flow table then has the connection as established.
+ * Simulates a TCP handshake, followed by one more segment from the target. Returns whether the flow table then shows
+ * the connection as established.
+ *
+ * The parameter "there" names the BPF program for the client's packets. The parameter "back" names the program for the
+ * target's packets.
  */
 static bool connect_through(const char *there, const char *back, int family, int interface, __u16 client_port)
 {
@@ -191,7 +194,7 @@ static bool connect_through(const char *there, const char *back, int family, int
 	step(back, interface, family, segment(family, target, client, SYN | ACK, 500, 101), reply, client_mac,
 	     "SYN-ACK");
 	step(there, interface, family, segment(family, client, vip, ACK, 101, 501), forward, TARGET, "ACK");
-	if (!strcmp(back, "weir_xdp")) /* XDP needs a cached next hop, so send the first reply through TC */
+	if (!strcmp(back, "weir_xdp")) /* send one reply through TC first, which caches the next hop for XDP */
 		step("weir_ingress", interface, family, segment(family, target, client, ACK, 501, 101), reply,
 		     client_mac, "first answer");
 	step(back, interface, family, segment(family, target, client, ACK, 501, 101), reply, client_mac, "answer");
@@ -266,7 +269,10 @@ void configure(int interface)
 	struct service_key key = { .interface = interface, .port = htons(LISTENER_PORT), .protocol = IPPROTO_TCP };
 	struct service service = { .proxy = 1 };
 	struct link link = { .flags = LINK_REDIRECT };
-	/* A key of the map local_macs: the interface index, followed by the test frames' all-zero destination MAC. */
+	/*
+	 * Build a key for the local_macs map. The top 16 bits hold the interface index. The low 48 bits hold the
+	 * destination MAC, which is zero in all test frames.
+	 */
 	__u64 station = (__u64)interface << 48;
 	__u32 here = 1;
 

@@ -131,7 +131,7 @@ final class Traffic {
     private static String transfer(InetSocketAddress server, byte[] bytes, boolean up) {
         int done = 0;
         try (Socket socket = connect(server)) {
-            // An emulated NIC may transfer only one megabyte per second.
+            // Scale the timeout with the data size, because an emulated NIC can be as slow as one megabyte per second.
             int timeoutMs = 10_000 + bytes.length / 500;
             Thread.ofVirtual().start(() -> closeAfter(timeoutMs, socket));
             socket.setSoTimeout(timeoutMs);
@@ -166,8 +166,8 @@ final class Traffic {
     }
 
     /**
-     * Checks that a large datagram is echoed. A sender learns the path MTU only after it has lost a datagram that was
-     * too large. That can happen once to the client and once to the server, so the check retries.
+     * Checks that the server echoes a large datagram. The check retries, because the client and the server may each
+     * lose one datagram before they learn the path MTU.
      */
     private static String datagram(InetSocketAddress server) {
         byte[] bytes = bytes(DATAGRAM);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* One map of each type that the Java binding of libbpf supports, and programs that use them. */
+/*
+ * A test fixture for the Java binding of libbpf. It defines one map of each supported type, and programs that use these
+ * maps.
+ */
 #include <linux/bpf.h>
 #include <bpf/bpf_helpers.h>
 

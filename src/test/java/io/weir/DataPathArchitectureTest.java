@@ -71,7 +71,7 @@ final class DataPathArchitectureTest {
                         file.endsWith(".h") && !ONLY_AT_XDP.matcher(file).matches())
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
-        // If header A starts by including header B, then compiling A also proves that B compiles alone. So skip B.
+        // Skip each header that is the first #include of another header. Compiling that other header already tests it.
         List<String> leading = headers.stream()
                 .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
@@ -126,8 +126,8 @@ final class DataPathArchitectureTest {
     }
 
     /**
-     * Compiles each header on its own. Two warnings are off, because a header need not call its own functions, and the
-     * functions that {@code hook/hook.h} declares are defined elsewhere.
+     * Compiles each header on its own. The warnings about unused and undefined functions are disabled, because other
+     * files call or define those functions.
      */
     private static void compile(List<String> headers, String hook) {
         List<String> words = new ArrayList<>(List.of(Clang.compiler(), hook, "-target", "bpf", "-fsyntax-only"));

@@ -216,8 +216,9 @@ class LauncherTest {
     }
 
     /**
-     * Creates a small source tree, runs the shell command {@code change} on it, and runs the launcher's ownership
-     * check.
+     * Runs the launcher's file ownership check on a small source tree.
+     *
+     * @param change a shell command that modifies the tree before the check
      */
     private static Ended checkTree(Path tree, String change) throws Exception {
         String script = """
@@ -274,8 +275,8 @@ class LauncherTest {
     }
 
     /**
-     * The test's source tree has the launcher script but not the files that it loads. So the error "No such file" shows
-     * that the launcher got past its ownership check.
+     * The error "No such file" means that the ownership check passed. After that check, the launcher loads helper
+     * scripts, which this test does not provide.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

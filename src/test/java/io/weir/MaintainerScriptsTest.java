@@ -65,7 +65,7 @@ class MaintainerScriptsTest {
                         .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", host + "/$1/"));
         ProcessBuilder builder = new ProcessBuilder("sh", file.toString());
         builder.command().addAll(List.of(arguments));
-        builder.environment().clear(); // the stub commands read variables such as WEIR, which a developer may have set
+        builder.environment().clear(); // keep the developer's variables from affecting the stub commands
         builder.environment().putAll(environment);
         builder.environment().put("CALLS", calls.toString());
         builder.environment().put("PATH", host.resolve("bin") + ":/usr/bin:/bin");
@@ -107,15 +107,15 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        // The service restarts twice: first with CAP_SYS_ADMIN, to read the old BPF maps, and then without it.
+        // Expect two restarts. The first grants CAP_SYS_ADMIN to read the old BPF maps, and the second drops it again.
         assertThat(changes()).hasSize(2);
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     /**
-     * The BPF programs may still forward traffic while the service is stopped. Starting the service without any proxy
-     * would interrupt that traffic.
+     * The service is stopped, but its BPF programs still forward traffic. Starting the service with an empty
+     * configuration would interrupt that traffic.
      */
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
@@ -144,7 +144,7 @@ class MaintainerScriptsTest {
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
     void the_installer_does_not_start_the_systemd_unit_of_another_installation(String program, boolean starts)
             throws Exception {
-        // The installer prints a warning instead.
+        // If this unit runs another copy of Weir, postinst must print a warning and must not start the unit.
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();
@@ -155,7 +155,8 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // Removal deletes only the file with the VIPs. A purge deletes the rest, but keeps the operator's own file.
+        // "remove" deletes only the networkd file with the VIPs. "purge" deletes all generated files. The operator's
+        // own file always stays.
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

@@ -96,7 +96,7 @@ final class ManualTest {
         }
     }
 
-    /** The listed pages are the step-by-step guides. Scripts in {@code src/test/machines} test their commands. */
+    /** The parameters name the step-by-step guides in {@code docs}. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -33,7 +33,7 @@ class ProgramLabTest {
             "weir-test-program-" + ProcessHandle.current().pid();
     private static final Path BPF = Path.of("/sys/fs/bpf", NAMESPACE);
 
-    /** The directory that Weir sees as its default pin path, /sys/fs/bpf/weir, because of a bind mount. */
+    /** The test's BPF pin directory. A bind mount makes it appear to Weir as /sys/fs/bpf/weir. */
     private static final Path PINS = BPF.resolve("weir");
 
     private static final List<String> FEW_CAPABILITIES =

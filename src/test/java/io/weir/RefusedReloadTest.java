@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that a refused or failed configuration reload changes nothing. */
 class RefusedReloadTest extends ReloadFixture {
 
-    /** Each error is reported with the path of its setting and its line number. */
+    /** Also checks that the error messages name the setting and its line number. */
     @Test
     void reloading_an_invalid_file_changes_nothing() {
         Snapshot before = snapshot();
@@ -131,7 +131,7 @@ class RefusedReloadTest extends ReloadFixture {
 
     @Test
     void an_invalid_api_request_does_not_mark_the_last_reload_as_failed() {
-        // In contrast, an invalid file sets the metric lb_config_last_reload_successful to 0.
+        // An invalid API request leaves lb_config_last_reload_successful at 1. An invalid file sets it to 0.
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

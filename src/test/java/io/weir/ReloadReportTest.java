@@ -38,7 +38,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_reload_record_contains_the_result_of_the_last_reload() {
+    void the_result_of_the_last_reload_is_written_to_a_file() {
         Path record = directory.resolve("record");
         assertThat(ReloadRecord.read(record)).isEmpty();
         reload();
@@ -55,7 +55,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_reload_record_contains_the_changes_and_the_running_configuration() {
+    void the_reload_result_file_contains_the_changes_and_the_running_configuration() {
         Path record = directory.resolve("record");
         write(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
 

@@ -106,7 +106,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_reload_undoes_changes_made_through_the_api_except_drains_and_health_overrides() {
+    void a_reload_discards_api_changes_but_keeps_drains_and_health_overrides() {
         ProxyTarget drained = new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080"));
         operations
                 .proxies()

@@ -112,7 +112,7 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_stops_weir_before_renaming_the_revisions_directory() throws IOException {
-        // The directory "revisions.old" is left from an earlier undo, and must not be overwritten.
+        // The test also creates "revisions.old", to check that the rename does not overwrite an existing directory.
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
@@ -148,9 +148,9 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_keeps_the_state_of_this_host_if_given_another_etc_directory() throws IOException {
-        // The fixture passes a temporary directory as --etc. Files outside /etc may be meant for another host, so the
-        // undo must not touch the state that this host has stored.
+    void undo_keeps_the_local_state_files_if_the_etc_option_names_a_custom_directory() throws IOException {
+        // This test runs with --etc set to a temporary directory. A configuration there may be meant for another host,
+        // so --undo must keep this host's state files.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

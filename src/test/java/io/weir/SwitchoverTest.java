@@ -72,7 +72,7 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(out.toString()).contains("systemctl reload nginx").doesNotContain("disable --now nginx");
     }
 
-    /** A VIP is never used as a seed. */
+    /** The seed list must contain only the hosts' own addresses, and no VIP. */
     @Test
     void setup_uses_the_addresses_of_both_hosts_as_cluster_seeds() throws IOException {
         switchOver("--peer", "192.0.2.252", "--shared");
@@ -85,7 +85,7 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(err.toString()).contains("192.0.2.251 is an address of this host");
     }
 
-    /** Setup also changes keepalived to track Weir. */
+    /** Also checks that setup adds Weir's readiness check to keepalived.conf. */
     @Test
     void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {
         String keys = "A".repeat(43) + "=\n";
@@ -110,7 +110,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void only_the_first_node_of_a_cluster_warns_about_a_risky_source_address() throws IOException {
+    void setup_warns_about_the_nat_source_address_when_creating_a_cluster_but_not_when_joining() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
@@ -151,7 +151,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void the_source_address_option_applies_to_imported_proxies_that_have_no_source_of_their_own() throws IOException {
+    void the_source_address_option_applies_only_to_imported_proxies_without_a_source_address() throws IOException {
         String db = HAPROXY.replace("web", "db").replace("80:80", "80:81\nsource 192.0.2.80");
         write("haproxy/haproxy.cfg", HAPROXY + db);
         switchOver("--peer", "192.0.2.252", "--source-address", "192.0.2.90");
@@ -188,13 +188,13 @@ class SwitchoverTest extends SwitchoverFixture {
     @CsvSource({
         "10.0.0.21, 192.0.2.90, true",
         "10.0.0.21, 192.0.2.80, true", // the source address is the VIP
-        "10.0.0.21, 10.0.1.90, true", // eth1 has two subnets: the server is in one, the source in the other
+        "10.0.0.21, 10.0.1.90, true", // the server and the source address are in different subnets of eth1
         "10.0.0.21, 10.0.0.90, false",
         "10.7.0.21, 192.0.2.90, true", // the server (10.7.0.21) is behind a router on eth1
         "10.7.0.21, 10.0.1.90, false",
         "10.0.0.251, 192.0.2.90, false" // the server is this host
     })
-    void setup_warns_if_the_source_address_is_outside_the_subnet_that_leads_to_the_servers(
+    void setup_warns_if_the_nat_source_address_is_outside_the_server_facing_subnet(
             String server, String source, boolean warns) throws IOException {
         services = with("network", _ -> hostWith("192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY.replace("192.0.2.21", server));
@@ -213,7 +213,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void a_single_host_without_keepalived_can_use_its_own_address_as_the_source() throws IOException {
+    void a_single_host_without_keepalived_can_use_its_own_address_for_source_nat() throws IOException {
         Files.delete(keepalived);
         switchOver("--source-address", "192.0.2.251");
 

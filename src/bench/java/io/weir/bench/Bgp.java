@@ -79,8 +79,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // Also measure with only 200 connections. With the full number, the test client itself can stall
-                    // for longer than the benchmark's limit for a pause in traffic.
+                    // The run with 200 connections is a control. With many connections, the test client itself can
+                    // stall, which looks like a pause in Weir's forwarding.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);

@@ -17,7 +17,7 @@ final class Cards implements Part {
     private static final String NATIVE = "native";
     private static final String NFTABLES = "nftables";
 
-    /** The samples of each load balancer. The order of the keys is the order of the report's columns. */
+    /** Maps each load balancer's name to its samples. The report's columns follow the order of the keys. */
     private final Map<String, List<double[]>> turns = new LinkedHashMap<>();
 
     @Override

@@ -35,8 +35,8 @@ final class ChangeKinds {
     /**
      * One kind of configuration change to measure.
      *
-     * @param change applies the change, given the number of the iteration
-     * @param seen reads a value from the BPF maps. The benchmark waits until the change alters this value
+     * @param change the action that applies the change; it receives the iteration number
+     * @param seen reads a value from the BPF maps. The change has taken effect once this value is different
      */
     record Kind<C>(String name, C change, Supplier<Object> seen) {}
 
@@ -74,8 +74,8 @@ final class ChangeKinds {
     }
 
     /**
-     * Pairs each action with a reader of the BPF map value that it changes. The actions must be in the order of {@link
-     * JavaChanges#KINDS}.
+     * Creates a {@link Kind} for each action, by adding a function that observes the action's effect in the BPF maps.
+     * The actions must be in the order of {@link JavaChanges#KINDS}.
      */
     private static <C> List<Kind<C>> kinds(Witness witness, List<C> actions) {
         Supplier<Object> slots = () -> witness.slots(JavaChanges.VIP);

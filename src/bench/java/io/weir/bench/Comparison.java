@@ -28,8 +28,8 @@ final class Comparison {
     private Comparison() {}
 
     /**
-     * Whether this turn benchmarks the working tree (A) rather than the revision that it is compared with (B). The
-     * order is A, B, B, A and so on, so that a drift in the machine's speed favors neither.
+     * Whether run number {@code turn} benchmarks the working tree. The other runs benchmark the baseline revision. The
+     * two versions swap their order in each round, so that a drift in the machine's speed favors neither.
      */
     static boolean isOwnTurn(int turn) {
         return (turn + 1) / 2 % 2 == 0;
@@ -99,8 +99,10 @@ final class Comparison {
     }
 
     /**
-     * Formats the comparison, with one line for each measured value. {@code own} holds the working tree's results, and
-     * {@code other} those of the revision that it is compared with. Each has one map per benchmark round.
+     * Formats the comparison, with one line for each measured value.
+     *
+     * @param own the working tree's results, one map per benchmark round
+     * @param other the baseline revision's results, one map per benchmark round
      */
     static List<String> lines(List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
         return own.getFirst().keySet().stream()
@@ -114,7 +116,7 @@ final class Comparison {
         if (!Stream.concat(own.stream(), other.stream()).allMatch(round -> round.containsKey(figure))) {
             return "not in every run";
         }
-        // Equal values have the ratio 1 even if both are 0, such as two counts of broken connections.
+        // Define the ratio of equal values as 1. This avoids computing 0 / 0 when both results are 0.
         Samples ratios = new Samples(IntStream.range(0, own.size())
                 .mapToDouble(round ->
                         own.get(round).get(figure).equals(other.get(round).get(figure))

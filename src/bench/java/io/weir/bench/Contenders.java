@@ -46,10 +46,7 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /**
-     * Makes each flow of the baseline program ({@code prototype}) look as if it had a packet within the last second.
-     * The timestamps are spread over that second, as in steady traffic.
-     */
+    /** Spreads the last-seen times of the baseline program's flows over the last second, to simulate steady traffic. */
     void agePrototype() {
         prototype.age();
     }
@@ -60,8 +57,8 @@ final class Contenders implements AutoCloseable {
     }
 
     /**
-     * Checks that the benchmark measured the intended code path. Fails if any packet has a reason code that is not
-     * allowed.
+     * Checks that the benchmark measured the intended code path. The data path counts packets by {@link Reason}. This
+     * method fails if any reason outside {@code allowed} was counted.
      */
     void requireOnly(Reason... allowed) {
         v4.requireOnly(allowed);

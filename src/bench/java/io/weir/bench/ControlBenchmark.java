@@ -13,13 +13,13 @@ interface ControlBenchmark {
     /** The name of the only column in the rows that {@link #measure} returns. */
     String WEIR = Checkout.OWN.name();
 
-    /** See {@link Part#name}. */
+    /** The name that selects this benchmark on the command line. */
     String name();
 
-    /** See {@link Part#method}. */
+    /** Returns a short description of the measurement method, for the report. */
     String method();
 
-    /** See {@link Part#commands}. */
+    /** The external programs that this benchmark needs. */
     default List<String> commands() {
         return List.of();
     }
@@ -31,8 +31,8 @@ interface ControlBenchmark {
     String describe(int size);
 
     /**
-     * Returns how many times {@link #measure} runs for each workload size. The number is ignored if the option
-     * {@code --against} is given, which compares this build of Weir with another.
+     * Returns how many times {@link #measure} runs for each workload size. A comparison of two builds ({@code
+     * --against}) uses its own number of rounds instead.
      */
     default int rounds(Effort effort) {
         return 1;

@@ -15,11 +15,11 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link ControlBenchmark} on this Weir build. If {@code other} names a second build to compare with, the two
- * builds are measured alternately. This source tree's benchmark code measures both builds, so the figures are
- * comparable, and the second build need not contain the benchmark.
+ * Runs a {@link ControlBenchmark} on this Weir build, and optionally on a second build. The two builds are measured
+ * alternately. The same benchmark code measures both, so the second build need not contain the benchmark.
  *
- * @param onlySize a size to measure in place of the benchmark's own sizes
+ * @param other the second build
+ * @param onlySize if present, only this workload size is measured
  */
 record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalInt onlySize) implements Part {
 
@@ -28,7 +28,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     private static final String WEIR = ControlBenchmark.WEIR;
 
-    /** The largest factor by which a measured time may grow when the benchmark's input becomes ten times as large. */
+    /** The performance goal for scaling: a tenfold workload may take at most this many times as long. */
     private static final double MOST_GROWTH = 12;
 
     private static final int LONGEST_NOTE = 300;
@@ -56,8 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // To check how the time grows, the result for size 1,000 is compared with the result for size 100, and so on.
-        // This map stores each result under ten times its size: the result for size 100 has the key 1,000.
+        // tenths.get(n) holds the results for the workload size n / 10. They are used to check how the time scales.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -94,12 +93,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Runs the benchmark once on the other Weir build, and adds the result to {@code rounds}.
+     * Runs the benchmark once on {@code checkout}, and adds the result to {@code rounds}. The run may fail, because an
+     * older build may not support this workload size.
      *
-     * @return an empty string, or the error message if the benchmark fails. A failure is tolerated because an older
-     *     build may not support this size
-     * @throws IllegalStateException if the benchmark fails on {@link ControlBenchmark#release}. The performance goals
-     *     are relative to that release, so its results are required
+     * @return the error message of a failed run, or an empty string
+     * @throws IllegalStateException if the run fails and {@code checkout} is the baseline release, whose results the
+     *     performance goals need
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {
@@ -120,8 +119,10 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Combines the repeated measurements of one report row. {@code ours} are the results of this Weir build. {@code
-     * theirs} are the results of the build to compare with, and are empty if there are none.
+     * Combines repeated measurements into one report row.
+     *
+     * @param ours the results of this Weir build
+     * @param theirs the results of the baseline build; may be empty
      */
     private Row row(List<Row> ours, List<Row> theirs, int size) {
         Row last = ours.getLast();

@@ -13,12 +13,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the time per packet of two builds of Weir: this source tree and a second git checkout. The speed of a shared
- * machine varies within seconds, which would hide small differences between separate runs. So one process measures both
- * builds, and alternates between them every few milliseconds.
+ * Compares the time per packet of two Weir builds. The benchmark alternates between the builds every few milliseconds,
+ * because the speed of a shared machine varies within seconds.
  *
- * <p>The time also varies by up to 15 % with where in memory the kernel places a node's programs and maps. So the nodes
- * are started several times, and each start counts as one sample.
+ * <p>The memory placement of the BPF programs and maps changes the time by up to 15 %. So each build is started several
+ * times, and each start gives one sample.
  */
 record DataPaths(Checkout own, Checkout other) implements Part {
 
@@ -39,8 +38,11 @@ record DataPaths(Checkout own, Checkout other) implements Part {
     }
 
     /**
-     * One sample, for which a node of each Weir build is started and measured. It holds each build's median time per
-     * packet, and the median ratio of the two times.
+     * One sample in the comparison of two Weir builds.
+     *
+     * @param own this build's median nanoseconds per packet
+     * @param other the baseline build's median nanoseconds per packet
+     * @param ratio the median ratio of this build's time to the baseline's time
      */
     private record Start(double own, double other, double ratio) {}
 

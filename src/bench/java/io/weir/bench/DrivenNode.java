@@ -20,9 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A running Weir node whose XDP program gets its packets from a {@link Driver}. The node may be built from any Git
- * commit that supports the requested forwarding mode. That is possible because this class controls the node only
- * through its configuration file and through packets.
+ * A running Weir node whose XDP program gets its packets from the packet generator, {@link Driver}. This class uses no
+ * internal API to configure the node, so it also works with other versions of Weir.
  */
 final class DrivenNode implements AutoCloseable {
 
@@ -140,9 +139,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The driver writes a client address and port into every frame. In this reply, that would overwrite the
-            // port that NAT chose. So tell the driver to write at the offsets 6 and 10 instead. Those bytes are the
-            // source MAC address, which nothing reads.
+            // The packet generator overwrites an address and a port in every frame, but this reply must keep its NAT
+            // port. So point the generator at the offsets 6 and 10, which lie in the unused source MAC address.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -151,9 +149,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the target sends its SYN-ACK to a NAT source address. For each flow, the driver overwrites only
-        // the last 32 bits of the SYN-ACK's destination. That is not enough for an IPv6 address. So build the SYN-ACK
-        // with one of the NAT source addresses, which supplies the remaining bits.
+        // In full NAT, address the SYN-ACK template to a NAT source address. The template needs the right IPv6 prefix,
+        // because the packet generator fills in only the last 32 bits of the address for each flow.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -162,10 +159,10 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Opens {@code flows} connections, numbered from {@code first}, and returns the median time per handshake in
-     * nanoseconds. Each packet is sent by a separate system call, so that this method can run the TC program on the
-     * packets that XDP passes on. The result includes the cost of reading the clock for each packet, so it is useful
-     * only for comparisons.
+     * Opens {@code flows} connections, numbered from {@code first}, and returns the median nanoseconds per handshake.
+     *
+     * <p>Packets are injected one at a time, so that the TC program can be run after an XDP_PASS. Timing each packet
+     * adds overhead, so use the result only for comparisons.
      */
     double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
@@ -175,7 +172,8 @@ final class DrivenNode implements AutoCloseable {
             double[] nanos = new double[flows];
             for (int i = 0; i < flows; i++) {
                 Forwarded opening = forward(ofFlow(syn, net, first + i), clientSide);
-                // The node lowers the SYN's sequence number to make room for a PROXY header.
+                // Read the sequence number from the forwarded SYN, because Weir lowers it to make room for a PROXY
+                // header.
                 long sequence = ByteBuffer.wrap(opening.packet()).getInt(syn.portAt() + 4);
                 Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1)
                         .withoutPayload(net);
@@ -265,7 +263,7 @@ final class DrivenNode implements AutoCloseable {
         return result.packet();
     }
 
-    /** Returns the nanoseconds per packet, without the driver's own time. */
+    /** Returns the nanoseconds per packet, excluding the time to generate the packet. */
     double measure(Addresses net, List<Driver.Step> steps, Driver.Pick pick, long flows, int packets, int action)
             throws Exception {
         Driver.Plan plan = new Driver.Plan(net, steps, pick, flows);
@@ -275,9 +273,10 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Returns the median time that the TC program takes per packet, in nanoseconds. The result is useful only for
-     * comparisons, because it includes the cost of reading the clock for each packet. That cost cannot be spread over a
-     * batch: the program modifies the packet, so each run needs a system call with a fresh copy.
+     * Returns the TC program's median time per packet, in nanoseconds.
+     *
+     * <p>The program modifies its input, so each packet must be run and timed separately. That adds overhead, so use
+     * the result only for comparisons.
      */
     double measureTc(Driver.Step step, int packets) throws Exception {
         TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());

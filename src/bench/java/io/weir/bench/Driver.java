@@ -28,7 +28,7 @@ final class Driver implements AutoCloseable {
         SEQUENCE
     }
 
-    /** How a {@link Step} uses the translated source address and port that the load balancer chose for a flow. */
+    /** Whether a {@link Step} ignores, saves or replies to the source address and port that NAT chose for a flow. */
     enum Sources {
         IGNORE,
         /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */

@@ -24,8 +24,8 @@ final class Failover implements Part {
     private static final int NEW_EACH_SECOND = 50;
 
     /**
-     * Maps each scenario to the failure that it injects into the active node. After the failure, the benchmark brings
-     * that node back. The VIPs do not move back to it.
+     * The failure that each scenario injects into the active node. The node is restored afterwards, but does not get
+     * its VIPs back.
      */
     private static final Map<Scenario, Blow> BLOWS = blows();
 

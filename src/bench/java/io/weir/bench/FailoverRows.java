@@ -136,7 +136,7 @@ final class FailoverRows {
         return withGoals(row, name -> Goal.atLeast(name, row.median(name), limit));
     }
 
-    /** Adds a performance goal to each of the row's Weir columns. There can be one column per forwarding mode. */
+    /** Adds a performance goal for each Weir result in the row. A row can have one Weir result per forwarding mode. */
     private static Row withGoals(Row row, Function<String, Goal> goal) {
         List<Goal> goals = row.values().keySet().stream()
                 .filter(name -> name.startsWith(WEIR))

@@ -62,11 +62,11 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Loads the benchmark's BPF programs from another Git checkout of Weir. Each Weir version needs its own build of
-     * these programs, because its maps and its placement of records can differ.
+     * Loads table.bpf.o from the given checkout of Weir. Each version needs its own object file, because the layout of
+     * the flow table can differ.
      *
-     * <p>This Java class works with every version since commit f321f1a. In all of them, the fields that {@link #add}
-     * sets have the same offsets.
+     * <p>All versions since commit f321f1a are supported, because the field offsets that {@link #add} uses have not
+     * changed.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());
@@ -162,7 +162,10 @@ final class FlowTable implements AutoCloseable {
         }
     }
 
-    /** Spreads the last-seen times of one IP version's flows over the last half second, as with steady traffic. */
+    /**
+     * Simulates steady traffic by spreading the flows' last-seen times over the last half second. Affects only the
+     * address family of {@code net}.
+     */
     void age(Addresses net) {
         describe(net, WeirTables.TCP);
         TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_flows"));

@@ -130,7 +130,8 @@ final class FullNat implements Part {
                         address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
                 rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
                         .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
-                // A direct connection has no header. Its rate is the limit that the client and the server set.
+                // The "direct" case bypasses the load balancers, so it uses the port that expects no PROXY header. It
+                // shows the highest rate that the client and the server can reach.
                 Row fresh = rates(
                         "new connection with a header for each request",
                         addresses,

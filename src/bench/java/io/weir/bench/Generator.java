@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** Limits a burst's elapsed time to this multiple of its planned CPU time, in case the thread gets little CPU. */
+    /** The wall-clock timeout of a burst, as a multiple of the burst's CPU time budget. */
     private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

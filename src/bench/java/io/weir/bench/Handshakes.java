@@ -18,8 +18,8 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * Multiplies the usual number of rounds. Many short rounds spread the machine's noise more evenly over the compared
-     * configurations than a few long rounds do.
+     * This benchmark runs this many times the usual number of rounds. With many short rounds, background noise affects
+     * all configurations more evenly.
      */
     private static final int ROUNDS_FACTOR = 3;
 
@@ -50,8 +50,8 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                // Each connection has a number, which determines its client address and port. The first numbers are
-                // reserved for the "one by one" measurement below, so start after them.
+                // Skip the flow numbers that measureSingleHandshakes() uses below. Otherwise both measurements would
+                // use the same client addresses and ports.
                 driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),
@@ -97,7 +97,7 @@ final class Handshakes implements Part {
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());
         for (int round = 0; round < rounds; round++) {
-            // Measure the nodes in reverse order in odd rounds, because one measurement affects the next one's caches.
+            // Reverse the order of the nodes in odd rounds, so that the state of the CPU caches favors no node.
             for (String column : round % 2 == 0 ? columns : columns.reversed()) {
                 values.get(column).values()[round] = turn.on(nodes.get(column), round);
             }

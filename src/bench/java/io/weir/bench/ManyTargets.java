@@ -29,8 +29,8 @@ final class ManyTargets implements ControlBenchmark {
     private static final String RESIDENT = "resident";
 
     /**
-     * The memory goal (resident MB) for a node with {@link #FEW} targets. The value is based on a measurement of such a
-     * node with a fixed heap of 128 MB.
+     * The goal for the resident memory of a node with {@link #FEW} targets, in MB. It is based on a measurement with a
+     * fixed 128 MB heap.
      */
     private static final int FEW_MEGABYTES = 144;
 
@@ -113,7 +113,7 @@ final class ManyTargets implements ControlBenchmark {
                 Row.of(RELOAD, "s", WEIR, looks.command("reload", change)));
     }
 
-    /** Times CLI commands, and records the node's largest resident memory after any of them. */
+    /** Times CLI commands. Also samples the node's resident memory after each command, and keeps the maximum. */
     private static final class Looks {
 
         private final Site site;

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
 
 /**
- * Measures the memory use of a node whose flow table is full. The node also runs health checks, and serves Prometheus
- * scrapes and admin API requests. Under this load, the node's process used 203 MB.
+ * Measures the memory use of a busy node. The node has a full flow table, runs health checks, and serves Prometheus
+ * scrapes and admin API requests.
  *
- * <p>For comparison, the benchmark "targets" measured 145 MB with 100 health-checked targets, and 190 MB with 1,600
- * targets.
+ * <p>The measured result was 203 MB. For comparison, {@link ManyTargets} measured 145 MB with 100 targets and 190 MB
+ * with 1,600 targets.
  */
 final class Memory implements Part {
 
@@ -28,7 +28,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Memory is sampled once a second, for {@code LOOKS * Effort.loadSeconds()} seconds. */
+    /** Multiplied by {@link Effort#loadSeconds} to give the number of memory samples. Samples are one second apart. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";
@@ -103,7 +103,7 @@ final class Memory implements Part {
             TimeUnit.SECONDS.sleep(1);
         }
         String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
-        // A count above FLOWS is no error, because the table is filled in whole batches.
+        // Expect at least FLOWS connections. There can be more, because fill() adds flows in whole batches.
         if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
             throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
         }

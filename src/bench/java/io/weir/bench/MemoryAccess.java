@@ -12,12 +12,11 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster on
- * this machine. Some performance goals have no competitor or earlier release to compare with, so they are stated as
- * multiples of this latency.
+ * The latency of one read from main memory, measured by pointer chasing. Some performance goals are multiples of this
+ * latency, so that they scale with the machine's speed.
  *
- * @param hugePages false if the kernel gave no huge pages. The measured time then includes page table walks, which can
- *     double it in a virtual machine. Goals based on that time are too easy to meet
+ * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
+ *     virtual machine, which makes the goals too easy to meet
  */
 record MemoryAccess(double nanos, boolean hugePages) {
 

@@ -20,15 +20,14 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The sequence number offset and window scaling of an SNI-routed flow. In this flow, the client expects a TCP
-     * window scale of 8, but the target uses 7, as is usual on Linux. So the data path must convert the window in each
-     * packet, and the benchmark includes that cost.
+     * The TCP translation of a sample SNI-routed flow: a sequence number offset, and a window scale of 8. The target
+     * uses Linux's usual scale of 7, so the benchmark includes the cost of rescaling each packet's window.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     /**
-     * The performance goal for a packet that matches no listener. The unit is the time of one main memory access. For
-     * example, if an access takes 100 ns, the packet may take 43 ns.
+     * The time limit for a packet that matches no listener, as a fraction of the main memory latency. With a latency of
+     * 100 ns, the packet may take 43 ns.
      */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
@@ -122,7 +121,8 @@ final class Packets implements Part {
         rows.accept(handshake
                 .with(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
                 .with(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
-        // Unanswered SYNs fill the flow table, so later SYNs evict half-open flows. That cost is measured on purpose.
+        // Allow HALF_OPEN_EVICTED, because this benchmark fills the flow table with unanswered SYNs. The cost of
+        // evicting those flows is part of the measurement.
         contenders.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
     }
 
@@ -252,9 +252,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path updates a flow's timestamp only if it is at least a second old. In real traffic with many
-        // flows, each flow gets few packets per second, so many packets cause this write. To include its cost, the
-        // callback "age" makes the timestamps old before each run with more than 1,024 flows.
+        // With more than 1,024 flows, give the flows recent timestamps before each run, as steady traffic would. The
+        // data path rewrites any timestamp that is a second old, so stale timestamps would add writes to the
+        // measurement.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -17,9 +17,8 @@ final class PerDatagram implements Part {
     private static final int CONNECTIONS = 1 << 20;
 
     /**
-     * The number of packets per burst. The workloads being compared alternate in many short bursts, so that noise
-     * affects them equally. The number is small because all bursts add their flows to one flow table, which has limited
-     * room.
+     * The number of packets per burst. Bursts are short, so that noise affects the compared workloads equally. The
+     * flows of all bursts must also fit into one flow table.
      */
     private static final int PACKETS = 2_000;
 

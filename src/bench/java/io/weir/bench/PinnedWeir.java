@@ -29,8 +29,7 @@ final class PinnedWeir implements AutoCloseable {
      */
     PinnedWeir(String proxies, int connections) {
         this.pins = WeirProcess.pinPath("node");
-        // Remove the pinned BPF objects even if the benchmark is interrupted. The kernel then frees the programs when
-        // we exit.
+        // Unpin the BPF objects even if the benchmark is interrupted, so that the kernel can free them.
         Runtime.getRuntime().addShutdownHook(cleaner);
         this.loadBalancer = LoadBalancer.start(parse(proxies, connections));
     }
@@ -87,7 +86,7 @@ final class PinnedWeir implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
+            // The JVM is already shutting down, so the hook cannot be removed. A second cleanup is harmless.
         }
     }
 }

@@ -82,7 +82,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Gives a listener the source addresses that its mode needs, and returns the mode's flags. */
+    /** Returns the listener flags for {@code mode}. For full NAT, also adds source addresses to {@code service}. */
     private int prepare(Mode mode, MemorySegment service) {
         int flags = Flag.HAS_VIP.bit() | (mode == Mode.DSR ? Flag.DSR.bit() : 0);
         if (mode == Mode.FULL_NAT) {
@@ -148,7 +148,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
                         .toList());
     }
 
-    /** Denies random /24 networks that contain none of the clients. */
+    /** Adds random /24 networks to the deny list. None of them contains a client of the benchmark. */
     private void deny(int prefixes, Arena arena) {
         MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
         PoolAbi.AccessKey.FAMILY.set(key, NET.family());

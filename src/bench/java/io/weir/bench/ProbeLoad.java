@@ -20,12 +20,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A process that health-checks many targets once a second, and prints how late the results were. The targets are
- * addresses in 127.0.0.0/8, all served by one server.
+ * A process that health-checks many targets once a second, and prints how late the results were. One server on
+ * 127.0.0.0/8 answers for all targets.
  *
- * <p>A target's results should arrive exactly one second apart. For example, results that arrive at 0.2 s, 1.1 s and
- * 2.4 s are compared with 0 s, 1 s and 2 s. The offsets are 0.2, 0.1 and 0.4 s. The smallest offset counts as on time,
- * so the results are 0.1, 0 and 0.3 s late.
+ * <p>Each target's results are compared with an exact one-second schedule. The schedule is aligned so that the target's
+ * most punctual result has a delay of zero.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

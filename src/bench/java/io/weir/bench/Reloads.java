@@ -14,8 +14,7 @@ final class Reloads implements Part {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * The performance goal for a reload. Each changed weight may take at most as long as this many accesses to main
-     * memory. The benchmark measures the time of one access on this machine.
+     * The time limit for a reload, per changed weight. The limit is a multiple of this machine's main memory latency.
      */
     private static final int WEIGHT_ACCESSES = 3_100;
 
@@ -61,7 +60,7 @@ final class Reloads implements Part {
         double[] whole = new double[rounds];
         double[] idle = new double[rounds];
         for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // warm-up rounds (below 0) use index 0, which round 0 overwrites
+            int at = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
             weir.write(LargeConfig.pairs(++seed));
             long spent = weir.spentNanos();
             node[at] = seconds(() -> require(changes(calls), CHANGES));

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * Three network namespaces in a chain: client, load balancer and backend. The prefixes 10.0.0.0/8 and fd10::/64 are
- * routed to the client, and only the packet generator uses them.
+ * Three network namespaces in a chain: client, load balancer and backend. Generated packets have client addresses in
+ * 10.0.0.0/8 and fd10::/64, so these prefixes are routed to the client.
  */
 final class Router implements AutoCloseable {
 
@@ -17,10 +17,7 @@ final class Router implements AutoCloseable {
     static final String BALANCER = "lb";
     static final String BACKEND = "backend";
 
-    /**
-     * The load balancer's interface towards the client. The names of the load balancer's interfaces end in _SIDE. The
-     * names of their veth peers, on the client and the backend, end in _END.
-     */
+    /** The load balancer's interface towards the client. Its veth peer is {@link #CLIENT_END}. */
     static final String CLIENT_SIDE = "client0";
 
     static final String SERVER_SIDE = "server0";
@@ -157,7 +154,7 @@ final class Router implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
+            // The JVM is already shutting down, so the hook cannot be removed. A second cleanup is harmless.
         }
     }
 }

@@ -25,11 +25,12 @@ record Samples(double... values) {
     }
 
     /**
-     * Returns the middle samples, whose range is a distribution-free 95 % confidence interval for the median. With
-     * fewer than six samples, 95 % cannot be reached, and all samples are returned.
+     * Returns the samples that lie within a distribution-free 95 % confidence interval for the median. Such an interval
+     * needs at least six samples. If there are fewer, all samples are returned.
      */
     Samples confidenceIntervalOfMedian() {
-        // The number of samples below the true median has a binomial distribution.
+        // Drop samples from both ends for as long as the confidence stays at 95 % or more. The confidence follows from
+        // the binomial distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;
         int outside = 0;

@@ -5,9 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A test network of one client and one backend, connected by one lane for each load balancer under test. A lane is a
- * network namespace with a veth pair to each side. All lanes exist at once, so the load balancers can be measured
- * alternately without restarts.
+ * A test network with one client, one backend, and several load balancers between them. Each load balancer has its own
+ * network namespace, called a {@link Lane}. So the load balancers can be measured alternately without restarts.
  */
 final class Site implements AutoCloseable {
 

@@ -128,8 +128,8 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // Measurement noise can make a load balancer seem to add negative CPU time. The ratio of Weir to HAProxy is
-            // then meaningless, so the goal for that ratio is not checked.
+            // Check the goal only if both CPU overheads are positive. Measurement noise can make one negative, and the
+            // ratio is then meaningless.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");

@@ -14,8 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Sets up the load balancers for the SNI benchmark. Some setups route by SNI, and others do not. An SNI setup has
- * routes for ten host names. Nine routes and the default lead to a closed port. So a connection succeeds only if the
+ * Sets up the load balancers for the SNI benchmark, with and without SNI routing.
+ *
+ * <p>Each SNI configuration has ten routes, and only one leads to an open port. So a connection succeeds only if the
  * load balancer has read the server name.
  */
 final class SniContenders {

@@ -22,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Measures the replication of flows from one kernel to another: the total time for all flows, and the delay of each. */
+/** Measures flow replication between two nodes: the time to copy a whole flow table, and the lag per new flow. */
 final class Sync implements Part {
 
     private static final int FLOWS = 1_000_000;
@@ -110,7 +110,10 @@ final class Sync implements Part {
             }
         }
 
-        /** Simulates new connections at the given rate. They are reported in batches, as the real event poller does. */
+        /**
+         * Simulates new connections at the given rate. Like a real node, it passes them to the replication thread in
+         * batches.
+         */
         void open(int perSecond, BooleanSupplier enough) {
             long pause = 1_000_000_000L / perSecond;
             long next = System.nanoTime();
@@ -208,9 +211,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At the low rate, the replication lag depends only on polling intervals, so the goal is a fixed 10 ms.
-                // At the high rate, the lag depends on the machine's speed. That goal is therefore proportional to the
-                // machine's memory access time.
+                // At 50 connections/s, polling intervals determine the replication lag, so the goal is a fixed 10 ms.
+                // At a higher rate, the machine's speed determines the lag, so the goal scales with the memory latency.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

@@ -55,8 +55,8 @@ final class WeirTables implements AutoCloseable {
     private static final int SLOTS = 65537;
 
     /**
-     * A target group has an offset in the BPF map {@code slots} (the Maglev tables). Dividing that offset by this
-     * number gives the group's offset in the BPF map {@code members} (the target lists).
+     * The size ratio of two BPF maps: {@code slots} (Maglev tables) and {@code members} (target lists). It converts an
+     * offset in {@code slots} to an offset in {@code members}.
      */
     private static final int SLOTS_A_MEMBER = 16;
 
@@ -208,7 +208,7 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** The kernel's memory for the index of source ports, in megabytes. */
+    /** Returns the kernel memory that the BPF map of NAT source ports uses, in megabytes. */
     double portIndexMegabytes() throws IOException {
         MemorySegment id = number(0);
         if (!map(MapShape.PORT_INDEX).lookup(number(0), id)) {
@@ -251,8 +251,8 @@ final class WeirTables implements AutoCloseable {
     }
 
     /**
-     * Checks that the benchmark measured the intended code path. Fails if any packet has a reason code that is not
-     * allowed.
+     * Checks that the benchmark measured the intended code path. The data path counts packets by {@link Reason}. This
+     * method fails if any reason outside {@code allowed} was counted.
      */
     void requireOnly(Reason... allowed) {
         Map<Reason, Long> reasons = reasons();
@@ -337,8 +337,8 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // A target group's entry in the map "members" consists of the number of active targets (here 1), the number of
-        // targets that only keep their existing UDP flows (here 0), and the target indices.
+        // Write a target list with one target. The list starts with two counts: 1 active target, and 0 targets that
+        // serve only existing UDP flows. The target's index follows.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

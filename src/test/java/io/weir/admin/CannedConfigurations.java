@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * A fake store with one configuration revision. A fake peer runs a different revision. Changes are recorded but not
- * applied.
+ * A fake store with one configuration revision. It records requested changes but does not apply them. It also reports a
+ * peer that runs a different revision.
  */
 public final class CannedConfigurations implements ManagedNode.Configurations, Revisions {
 

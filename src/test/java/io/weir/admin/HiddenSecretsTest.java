@@ -61,7 +61,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void a_key_file_replaces_the_inline_key() {
+    void configuring_an_api_key_file_removes_the_inline_api_key() {
         Map<String, Object> settings = Map.of("admin-api", Map.of("enabled", true, "api-key-file", "/etc/weir/key"));
         assertThat(sent(Map.of("proxies", List.of(), "settings", settings))
                         .settings()

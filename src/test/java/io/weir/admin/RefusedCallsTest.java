@@ -31,7 +31,7 @@ class RefusedCallsTest {
     }
 
     @Test
-    void a_flood_of_one_kind_of_refusal_does_not_suppress_the_logging_of_other_kinds() {
+    void a_flood_of_wrong_api_keys_does_not_suppress_the_logging_of_other_refusals() {
         refused.refuse(Reason.WRONG_KEY, STRANGER, "denied");
         refused.refuse(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"), "denied");
         assertThat(log)

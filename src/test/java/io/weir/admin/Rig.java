@@ -130,7 +130,10 @@ public final class Rig implements AutoCloseable {
         admin = AdminServer.start(settings, node());
     }
 
-    /** Adds an SNI route to the proxy "web". Sets its ClientHello counters to 41 routed and 2 with unknown names. */
+    /**
+     * Adds an SNI route to the proxy "web". Also fakes the proxy's counters: 41 ClientHellos matched a route, and 2 had
+     * an unknown server name.
+     */
     public void routeByName() {
         operations
                 .sniRoutes("web")
@@ -141,7 +144,10 @@ public final class Rig implements AutoCloseable {
                 Map.of(HelloOutcome.ROUTED, 41L, HelloOutcome.UNKNOWN_NAME, 2L));
     }
 
-    /** Makes every target drain wait until the given peers have reported their connection counts. */
+    /**
+     * Simulates peers that have not yet reported their connection counts. A target cannot finish draining without those
+     * counts.
+     */
     public void waitFor(NodeId... peers) {
         engine.report(new ClusterUpdate(
                 new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
@@ -186,7 +192,7 @@ public final class Rig implements AutoCloseable {
 
     public final MemoryPersistence persistence = new MemoryPersistence(() -> 0);
 
-    /** The connection limit of each target, by index. The fake data path counts no connections against it. */
+    /** Maps a target's index to its connection limit. The fake data path never reaches these limits. */
     public final Map<Integer, Integer> limits = new ConcurrentHashMap<>();
 
     private final TargetLoads loads = new TargetLoads() {
@@ -235,7 +241,10 @@ public final class Rig implements AutoCloseable {
                 "1.2.3");
     }
 
-    /** A fake reload. Reloading the file always reports one change. A configuration sent to the API is applied. */
+    /**
+     * A fake reloader. A reload from the file only reports one fixed change. A configuration from an API request is
+     * really applied.
+     */
     private final class Reloading implements ManagedNode.Reload {
 
         @Override

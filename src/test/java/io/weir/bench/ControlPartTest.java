@@ -22,8 +22,8 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // The arguments are the number of rounds (3), and then the time of each run in order. The current code runs
-        // first in rounds 1 and 3. The release runs first in round 2.
+        // Run 3 rounds, with the times (1, 4), (10, 4) and (9, 10). The current code runs first in rounds 1 and 3, and
+        // the release runs first in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -33,7 +33,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_comparison_with_an_unreleased_commit_reports_the_time_ratio_but_sets_no_goal() throws Exception {
+    void a_benchmark_comparison_with_an_unreleased_commit_has_no_performance_goal() throws Exception {
         Row row = against(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
@@ -41,9 +41,8 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_baseline_aborts_the_comparison_only_if_the_baseline_is_a_release() throws Exception {
-        // The baseline is the Weir version to compare with. If the baseline is an unreleased commit and its benchmark
-        // fails, the report just gets a note.
+    void a_failed_baseline_benchmark_is_fatal_only_if_the_baseline_is_a_release() throws Exception {
+        // REVISION is an unreleased commit, so its failed benchmark only adds a note to the report.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SamplesTest {
 
     /**
-     * Each row has the number of samples, and the ranks of the two samples that bound the confidence interval. The
-     * ranks are those of the statistical tables for the sign test.
+     * The columns are the sample count, and the ranks of the confidence interval's lower and upper bounds. The expected
+     * ranks come from statistical tables for the sign test.
      */
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})

@@ -30,7 +30,7 @@ class ConnectionParserTest {
                 "{}"
             })
     void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row) throws IOException {
-        // The rows include missing, reordered and unknown fields.
+        // The test cases for "row" have missing, reordered or unknown JSON fields.
         byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 
         assertThat(ConnectionParser.page(page))
@@ -39,7 +39,7 @@ class ConnectionParserTest {
     }
 
     @Test
-    void values_that_a_newer_node_appends_to_a_short_connection_are_skipped() throws IOException {
+    void the_parser_ignores_extra_values_at_the_end_of_a_compact_connection_row() throws IOException {
         String start = "{'connections':[{'vip':'v'},[0,'c',1,2,'s',3,4,5,6";
 
         assertThat(ConnectionParser.page(bytes(start + ",[{}],'newer']]}")))
@@ -60,7 +60,7 @@ class ConnectionParserTest {
                 "{'connections':[{},[]]}",
                 "{'connections':[{},[1,'c',1,2]]}"
             })
-    void a_truncated_page_or_another_kind_of_response_is_refused(String body) {
+    void the_parser_refuses_a_response_that_is_not_a_complete_page_of_connections(String body) {
         assertThatIOException().isThrownBy(() -> ConnectionParser.page(bytes(body)));
     }
 }

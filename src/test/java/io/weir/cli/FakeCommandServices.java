@@ -247,7 +247,7 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public void writeRecord(Path file, String text) {
-        // Does nothing, because the tests of "weir setup --undo" use real files.
+        // This fake does not store the undo record. The tests of "weir setup --undo" use real files instead.
     }
 
     @Override

@@ -37,7 +37,7 @@ class LogLinesTest {
                 .isEqualTo("<4>refused: EACCES\n<4>  R1 is no pointer\n\n<4>  processed 3\n");
     }
 
-    /** With or without a stack trace, a log line begins with the time and the level. */
+    /** Also checks that a log line begins with the time and the level. */
     @Test
     void log_lines_include_stack_traces_only_on_request() {
         LoggingEvent event = new LoggingEvent(

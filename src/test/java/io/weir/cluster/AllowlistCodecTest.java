@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void encoding_a_membership_record_reports_the_member_status_to_the_callback() {
+    void the_codec_reports_the_status_of_a_member_to_a_callback_when_it_encodes_gossip() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
@@ -175,7 +175,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void a_ping_without_a_member_is_refused() {
+    void a_ping_message_with_a_null_member_field_is_refused() {
         Object nobody = of("fdetector.PingData", new Class<?>[] {Member.class, Member.class}, ONE, null);
         assertThatThrownBy(() -> codec.message(codec.bytes(message("sc/fdetector/ping", nobody))))
                 .hasMessage("a required field of a message is null");

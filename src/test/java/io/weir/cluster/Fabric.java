@@ -100,7 +100,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Creates the links of an impostor: a node outside the cluster that claims the name of a running member. */
+    /** Creates the cluster transport for an impostor node. The impostor uses the name of a running cluster member. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);

@@ -26,7 +26,7 @@ class JoiningAddressesTest {
     private final PeerSearch search = new PeerSearch(List.of(SEED), SELF, aliases, Duration.ofSeconds(10));
 
     @Test
-    void a_node_stops_expecting_a_reachable_address_to_join_after_the_timeout() {
+    void a_node_waits_for_a_reachable_seed_to_join_only_until_the_join_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT - 1)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT)).isEmpty();
@@ -40,9 +40,9 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void a_host_name_does_not_count_as_joining_if_it_belongs_to_a_member() {
-        // The node learns that the host name SEED belongs to the member PEER, and stores this as an alias. SEED must
-        // not count as joining, even after the alias has expired.
+    void a_node_does_not_wait_for_a_seed_host_name_that_belongs_to_an_existing_member() {
+        // Record that the host name SEED is an alias of the cluster member PEER. The node must not wait for SEED to
+        // join the cluster, even after this record expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

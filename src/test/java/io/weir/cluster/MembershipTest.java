@@ -37,8 +37,8 @@ class MembershipTest {
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
     /**
-     * How long a test waits for a node to give up on a seed. This must be shorter than the join timeout. At that
-     * timeout, a node gives up on every seed anyway, so the test would always pass.
+     * The deadline for a node to stop waiting for an unusable seed node. It is shorter than the join timeout, so that a
+     * test cannot pass merely because the join timed out.
      */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
@@ -98,7 +98,7 @@ class MembershipTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_whose_tcp_proxy_closes_each_connection() throws IOException {
-        // The fabric has a TCP proxy in front of each node, and node 2 is never started.
+        // Node 2 is never started, so the TCP proxy in front of node 2 accepts each connection and then closes it.
         try (Fabric fabric = new Fabric(2)) {
             Membership node = fabric.start(1);
             Await.until(
@@ -169,9 +169,8 @@ class MembershipTest {
     }
 
     /**
-     * A configured seed address may lead to a member that is already connected under another address. A node keeps only
-     * one connection per member. If the node kept dialing both addresses, each new connection would replace the
-     * previous one.
+     * A node keeps only one connection per cluster member. If it kept dialing two addresses of the same member, the two
+     * connections would replace each other endlessly.
      */
     @Test
     void nodes_stop_dialing_a_second_address_of_a_connected_member() throws IOException {
@@ -243,8 +242,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // If two nodes have the same name, the one that started later must leave. Here both start at almost the
-            // same time, so their random boot ids break the tie.
+            // Either of the two nodes with the same name may leave the cluster. Normally the newer node leaves, but
+            // these nodes started almost simultaneously, so their random boot ids decide.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

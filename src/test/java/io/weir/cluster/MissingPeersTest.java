@@ -35,7 +35,7 @@ class MissingPeersTest {
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
 
-    /** The node skips its own address in the list. */
+    /** The new seed list includes the node's own address, {@code address(1)}, which the node must not contact. */
     @Test
     void a_new_seed_list_replaces_the_old_one() {
         missing.seeds(List.of(address(1), address(3), address(4)));
@@ -43,7 +43,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void no_address_is_tried_when_all_peers_are_present() {
+    void a_node_makes_no_reconnection_attempts_while_all_peers_are_cluster_members() {
         missing.met(address(1));
         assertThat(asked(Set.of(address(2), address(3)))).isEmpty();
     }
@@ -61,7 +61,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_is_still_contacted_but_not_reported_as_missing() {
+    void the_forget_command_stops_reporting_a_seed_as_missing_but_the_seed_is_still_contacted() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

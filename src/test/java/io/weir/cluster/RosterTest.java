@@ -60,7 +60,7 @@ class RosterTest {
     }
 
     @Test
-    void a_peer_reached_through_a_vip_is_refused_if_it_is_already_a_member() {
+    void a_connection_to_a_vip_is_refused_if_it_reaches_an_existing_cluster_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -140,7 +140,7 @@ class RosterTest {
     }
 
     @Test
-    void a_refused_node_with_a_duplicate_name_is_not_declared_dead() {
+    void removing_a_node_that_was_refused_for_a_duplicate_name_causes_no_dead_event() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

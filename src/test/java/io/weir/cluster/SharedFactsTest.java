@@ -109,7 +109,7 @@ class SharedFactsTest {
         fabric.close();
     }
 
-    /** Starting or cancelling the drain on one node applies to all nodes. */
+    /** This test also checks that a drain or undrain command on one node takes effect on all nodes. */
     @Test
     void a_drain_completes_only_when_no_node_has_any_connections_left() {
         nodes.get(1).connections.set(3);
@@ -172,10 +172,11 @@ class SharedFactsTest {
 
     @Test
     void a_passing_local_check_overrides_a_failure_that_a_peer_reported() {
-        // The peer lb-1 reports the failure. At the end, lb-1 is killed, and the other nodes use the target again.
+        // At first, the target passes the health checks on lb-2 and lb-3. Later, lb-1 will report it as failed.
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
-        // If a node applied its passing check after the peer's report, the check would already override the report.
+        // Wait until both nodes have processed their healthy results. A result that was processed late would override
+        // the failure that lb-1 reports next.
         for (Node node : nodes.subList(1, 3)) {
             Await.until(
                     "the node has applied its check",
@@ -202,7 +203,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_health_override_and_its_release_reach_all_nodes() {
+    void setting_or_clearing_a_health_override_takes_effect_on_all_nodes() {
         nodes.get(0).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.of(false)));
         Await.until(
                 "it is down on all",

@@ -75,7 +75,7 @@ class SwimTest {
      * that reused its id.
      */
     @Test
-    void the_member_id_is_the_boot_id_and_the_alias_is_the_node_name() {
+    void scalecube_gets_the_boot_id_as_member_id_and_the_node_name_as_member_alias() {
         assertThat(config.memberId()).isEqualTo(BOOT.toString());
         assertThat(config.memberAlias()).isEqualTo("lb-1");
     }

@@ -92,7 +92,7 @@ class ChangesTest {
                         cluster(":keyring-file \"one\""),
                         cluster(":keyring-file \"one\" :require-forward-secrecy true"),
                         "settings.cluster.require-forward-secrecy: false -> true"),
-                row( // a setting of the disabled admin API still counts as a change
+                row( // the diff includes admin API settings even if the admin API is disabled
                         "{:proxies [] :settings {:admin-api {:port 1}}}",
                         "{:proxies [] :settings {:admin-api {:port 2}}}",
                         "settings.admin-api.port: 1 -> 2"));
@@ -147,7 +147,7 @@ class ChangesTest {
     }
 
     @Test
-    void a_detailed_diff_truncates_long_added_values_but_not_changed_values() {
+    void a_detailed_diff_truncates_a_long_added_value_but_prints_a_changed_value_in_full() {
         String same = "x".repeat(2000);
 
         assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).detailedLine())

@@ -15,9 +15,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Checks that the manual's configuration tables list every key that the code declares, in the same order. The code also
- * has a text for each key's meaning, default and range. Each table cell must start with the text from the code, and may
- * add more.
+ * Checks the manual's tables of configuration keys against the key declarations in the code. The tables must list all
+ * keys in declaration order. Each table cell must start with the declared text for the key's meaning, default or range.
  */
 final class DocumentedKeysTest {
 
@@ -58,8 +57,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the expected start of a key's "default; range" cell in the manual. For {@code :type}, only the default is
-     * expected, because docs/health-checks.md lists the allowed values.
+     * Returns the default and range that the manual must show for a key. For {@code :type}, returns only the default,
+     * because the allowed values are listed separately in docs/health-checks.md.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

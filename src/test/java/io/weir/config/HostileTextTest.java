@@ -32,7 +32,7 @@ final class HostileTextTest {
     }
 
     @Test
-    void errors_beyond_the_first_thousand_are_only_counted() {
+    void only_the_first_thousand_errors_are_listed_and_the_rest_are_counted() {
         ConfigException refused = catchThrowableOfType(
                 ConfigException.class, () -> ConfigFile.parse("{:proxies [" + "1\n".repeat(5000) + "]}", "config.edn"));
         assertThat(refused.lines())

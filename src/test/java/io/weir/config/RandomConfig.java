@@ -182,7 +182,7 @@ final class RandomConfig {
         return new Endpoint(address, Optional.empty(), open && random.nextBoolean() ? 0 : port());
     }
 
-    /** Returns a disabled health check (type NONE). Generated targets get it if they have no port to check. */
+    /** Returns a disabled health check (type NONE), for use with targets that have no port. */
     private HealthCheck noCheck() {
         HealthCheck check = check();
         return new HealthCheck(

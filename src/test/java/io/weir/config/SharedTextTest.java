@@ -37,7 +37,7 @@ class SharedTextTest {
     }
 
     @Test
-    void removing_a_setting_from_the_text_leaves_a_space_between_its_neighbours() {
+    void removing_a_setting_from_the_configuration_text_does_not_join_the_adjacent_tokens() {
         assertThat(SharedText.of("{:proxies [] :settings {:udp-timeout-sec 9 :pin-path \"/x\":syn-timeout-sec 7}}"))
                 .contains("{:udp-timeout-sec 9 :syn-timeout-sec 7}");
     }

@@ -51,7 +51,7 @@ class SniRoutesInFileTest {
 
     @Test
     void a_diff_names_an_added_or_removed_sni_route() {
-        // The proxy has only one SNI route, "a.example". So the configuration "without" has no SNI routes at all.
+        // Build two configurations: one with the SNI route "a.example", and one without SNI routes.
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

@@ -31,7 +31,7 @@ class StoredListTest {
                     .toList(),
             FILE);
 
-    /** A list stored in format 1, which every later version must be able to read. */
+    /** An access list in version 1 of the storage format. All future Weir releases must be able to read it. */
     private static final String FORMAT_1 =
             ";; weir-list 1 /nowhere/our+staff.txt lb+1 1790000000000 67e011345b138b01 AAkKgCDAAAIBIUIgAQ24AKEgAQ24AAAAAAAAAAAAAAAB\n";
 
@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void a_stored_access_list_in_format_1_is_readable_without_its_source_file() {
+    void an_embedded_access_list_in_format_version_1_is_readable_without_the_original_list_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
@@ -51,7 +51,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_access_list_is_read_even_if_it_is_embedded_before_the_configuration_text() {
+    void an_embedded_access_list_may_precede_the_configuration_text() {
         assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
     }
 
@@ -61,8 +61,9 @@ class StoredListTest {
     }
 
     /**
-     * The shared configuration names an access list file outside the allowed directory, by a path that contains "." or
-     * "..". Weir must refuse that path and not read the file, even though the configuration embeds a copy of the list.
+     * A cluster-wide configuration may read files only from the node's configuration directory. Here, the path of an
+     * access list points elsewhere and contains "." or "..". Weir must refuse the path, even though the configuration
+     * embeds a copy of the list.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

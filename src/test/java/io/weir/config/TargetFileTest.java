@@ -104,8 +104,8 @@ class TargetFileTest {
     }
 
     /**
-     * The file may be only partly written. Suppose that a target has used port 8080, and the file now ends in ":80"
-     * without a newline. That line may be the first part of a line that ends in ":8080".
+     * Weir may read a target file while another program is still writing it. If a target had port 8080, a final ":80"
+     * without a newline may be a truncated ":8080".
      */
     @Test
     void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {
@@ -124,8 +124,7 @@ class TargetFileTest {
     }
 
     @Test
-    void a_missing_or_oversized_target_file_is_refused() throws Exception {
-        // A FIFO is refused too.
+    void a_target_file_is_refused_if_it_is_missing_or_too_large_or_a_fifo() throws Exception {
         assertThatThrownBy(() -> read(Set.of())).hasMessageStartingWith("cannot read " + file());
         assertThat(read("a:1~".repeat(1024))).isNotEmpty();
         assertThatThrownBy(() -> read("a:1~".repeat(1025))).hasMessageContaining("line 1025 exceeds the limit");

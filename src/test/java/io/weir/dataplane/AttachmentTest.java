@@ -167,11 +167,11 @@ class AttachmentTest {
     }
 
     /**
-     * The kernel refuses XDP on an interface while a macvlan above it has XDP. Weir therefore first detaches its
-     * program from the macvlan.
+     * The kernel does not allow XDP on both a macvlan and its parent interface. Weir therefore detaches from the
+     * macvlan before it attaches to the parent.
      */
     @Test
-    void xdp_can_be_attached_below_a_macvlan_that_has_xdp() throws Exception {
+    void xdp_can_be_attached_to_a_parent_interface_even_if_its_macvlan_already_has_xdp() throws Exception {
         inside(() -> {
             namespaces.in("lb", "ip link add link front name above type macvlan mode bridge");
             for (String name : List.of("above", "front")) {

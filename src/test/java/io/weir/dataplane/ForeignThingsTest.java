@@ -67,8 +67,8 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // Weir removes a clsact qdisc only if it has a record of creating it. The first detach deleted that record, so
-        // the second detach keeps the qdisc.
+        // A second detach must also keep the clsact qdisc. After the first detach, Weir no longer records the qdisc as
+        // its own.
         assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -72,7 +72,10 @@ class HalfOpenTargetsTest {
         assertSlowWalksAreFarApart();
     }
 
-    /** With direct server return (DSR), any stray packet can create a flow, even if the packet is not a SYN. */
+    /**
+     * With direct server return (DSR), even a stray non-SYN packet creates a flow. Such a flow may not be a real
+     * connection, so it must not delay a drain.
+     */
     @Test
     void a_drain_does_not_wait_for_dsr_flows_that_began_without_a_syn() {
         var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);

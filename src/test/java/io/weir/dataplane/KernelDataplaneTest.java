@@ -105,7 +105,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void stale_connection_counters_are_eventually_deleted() throws Exception {
-        // Stale counters are deleted after 256 targets have been removed, and when a target's index is reused.
+        // A removed target leaves stale counters behind. Two events trigger their deletion: the removal of 256 targets,
+        // and the reuse of a target index.
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -161,7 +162,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void direct_access_to_an_address_is_blocked_while_any_target_uses_that_address() throws Exception {
+    void direct_access_to_a_backend_host_stays_blocked_until_its_last_target_is_removed() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

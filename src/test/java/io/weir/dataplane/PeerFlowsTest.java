@@ -46,7 +46,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests reading this node's flows, and storing shadows, which are the local copies of other nodes' flows. */
+/**
+ * Tests the data path's part of flow replication: reading this node's flows, and storing copies of the peers' flows
+ * ("shadows").
+ */
 @KernelTest
 class PeerFlowsTest {
 
@@ -108,7 +111,10 @@ class PeerFlowsTest {
         }
     }
 
-    /** The flows are returned in the order of the keys. Replicas and unknown keys are skipped. */
+    /**
+     * The lookup returns the flows in the order of the requested keys. It skips unknown keys and flows that were
+     * replicated from peers.
+     */
     @Test
     void a_lookup_by_keys_returns_only_local_flows() {
         try (KernelDataplane dataplane = open(FLOWS)) {
@@ -216,7 +222,8 @@ class PeerFlowsTest {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            // Every target counts as in use until a scan of the flow table shows which targets the replicas use.
+            // No flow uses target 2. The data path still reports this target as in use until it has scanned the
+            // replicated flows.
             assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();

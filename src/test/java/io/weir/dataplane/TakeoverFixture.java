@@ -35,8 +35,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Base class for takeover tests. Crashes and restarts a data path, and checks its flows and that nothing has leaked.
- * Loading the programs takes seconds, so a test continues with the data path of the previous test where it can.
+ * Base class for tests in which a new process takes over a running data path. It simulates crashes and restarts, and
+ * checks for lost flows and leaked BPF objects.
+ *
+ * <p>The tests share one data path where possible, because loading the BPF programs takes seconds.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -66,7 +68,7 @@ abstract class TakeoverFixture {
         lab.takeDown();
     }
 
-    /** Attaches a new data path in place of the one that an earlier test has left. */
+    /** Detaches any data path from an earlier test, and attaches a new data path. */
     void start(XdpMode mode) throws Exception {
         detach();
         lab.inside("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
@@ -93,15 +95,16 @@ abstract class TakeoverFixture {
     }
 
     /**
-     * Runs a migration and simulates a crash. The first call crashes after step 1, the second after step 2, and so on.
+     * Runs a BPF map migration and simulates a crash. The first call crashes after step 1, the second after step 2, and
+     * so on.
      *
-     * @param earlier the steps after which earlier calls crashed; this call appends its own step
+     * @param earlier the crash points that were already tested; this method appends the new crash point
      * @return false if the migration finished without a crash
      */
     boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // Stub BPF programs load faster than the real ones, but forward nothing. Use them if the crash comes before
-        // step REPLACED, because the new programs are not attached before that step.
+        // If the migration crashes before step REPLACED, the new BPF programs are never attached. In that case, use
+        // stub programs, which load faster.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

@@ -22,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** Tests restarts in which the new process takes over the running data path with another connection limit. */
+/** Tests restarting Weir with a different connection limit while the data path keeps running. */
 @LabTest
 class TakeoverLimitTest extends TakeoverFixture {
 
@@ -91,7 +91,7 @@ class TakeoverLimitTest extends TakeoverFixture {
         restart(lab.settings().withMaxConnections(2), List.of());
     }
 
-    /** The limits in the settings map that is in use. */
+    /** Reads the current connection limits from the BPF settings map. */
     private Sizes limits() {
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {

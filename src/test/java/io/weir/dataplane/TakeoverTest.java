@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Each case continues with the data path of the previous test, in which all flows have expired. The case ABI must
-     * run first, because it discards the events that the previous test has left unread.
+     * This test reuses the data path of the preceding test, which leaves no flows but some unread events. {@code
+     * Change.ABI} must run first, because an ABI migration discards those events.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -141,8 +141,8 @@ class TakeoverTest extends TakeoverFixture {
                 source.read(events::add, 100);
             }
             if (change == Change.ABI) {
-                // endAfter() opened and closed this connection before the switch to the new maps. Its end event
-                // went to the old version's maps, which this test does not read. So do not expect that event.
+                // Expect no end event for connection 4. It closed before the switch to the new BPF maps, so its event
+                // went to the old ring buffer.
                 conversations.remove(4);
             }
             assertThat(events)
@@ -155,9 +155,10 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Called after each step of a migration to new BPF maps. Acts at two points: before the programs switch to the new
-     * maps (COPIED), and afterwards (EXPIRY). Each time, it opens and closes a new connection, and closes one
-     * connection from before the migration. Then it waits until both flows have timed out.
+     * Makes flows end during a BPF map migration: opens and closes a new connection, closes an existing connection, and
+     * waits until both flows time out.
+     *
+     * <p>This happens at two steps: COPIED, before the programs switch to the new maps, and EXPIRY, after the switch.
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
@@ -208,8 +209,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Asserts that the timer that removes expired flows resumes soon. A map migration pauses this timer, and a crash
-     * during the migration must not leave it paused.
+     * Asserts that the flow expiry timer resumes soon. A map migration pauses this timer, and a crash during the
+     * migration must not leave it paused.
      */
     private void assertExpiryResumes() {
         List<Path> sets = PinDirectory.children(lab.pins()).stream()

@@ -72,7 +72,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void existing_tc_filters_stay_in_use_on_a_kernel_that_has_tcx() throws Exception {
+    void a_restart_keeps_using_existing_tc_filters_even_if_the_kernel_supports_tcx() throws Exception {
         inside(() -> {
             Image.Hook hook = new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC);
             try (KernelDataplane earlier = open(StubPrograms.files())) {
@@ -129,7 +129,7 @@ class TcFiltersTest {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
-            new PinDirectory(pins).markFilters(false); // simulates an older version, which created no marker
+            new PinDirectory(pins).markFilters(false); // older versions did not record attached TC filters
             open(StubPrograms.files()).close();
             assertThat(isSeen.get()).isTrue();
             Detach.everythingUnder(pins);

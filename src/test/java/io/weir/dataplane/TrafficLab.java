@@ -107,8 +107,8 @@ final class TrafficLab {
     }
 
     /**
-     * Undoes {@link #configure}, and forgets the resolved neighbours. The counters of the proxy and the target start at
-     * zero when they are added again.
+     * Removes the proxy and the target that {@link #configure} added, detaches the interfaces, and flushes the
+     * neighbour cache. After the next {@code configure}, the proxy and target counters start at zero.
      */
     void reset(KernelDataplane dataplane) throws Exception {
         inside("lb", () -> {

@@ -27,8 +27,8 @@ class TrafficRestartTest {
     }
 
     /**
-     * The data path keeps a filter of VIPs, and ignores packets to other addresses. After a restart, the filter must
-     * contain the VIP of every open connection, even if the VIP's listener was removed.
+     * The data path ignores a packet unless its destination passes the VIP filter. A restart must therefore add the
+     * VIPs of all open connections to that filter, including VIPs that no longer have a listener.
      */
     @Test
     void a_connection_survives_a_restart_even_if_its_listener_was_removed() throws Exception {
@@ -37,9 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // The data path has a filter that skips packets to addresses other than VIPs. Adding a wildcard
-                // listener erases this filter, so the restarted node must rebuild it. The filter is also missing after
-                // an upgrade from Weir's first release.
+                // Add and remove a wildcard listener to erase the data path's filter of VIP addresses. The restarted
+                // node must then rebuild the filter, as it must after an upgrade from Weir's first release.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(
@@ -70,8 +69,8 @@ class TrafficRestartTest {
                         lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
                     conversation.exchange(4);
                     conversation.hangUp();
-                    // The flows were copied to the resized table. When a copied flow expires, the flow counters must
-                    // decrease exactly once.
+                    // Wait until the closed flow expires. The flow counters must return to exactly zero, although the
+                    // resize copied the flow to a new table.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
                     assertThat(third.counters().expiry().flows()).isZero();
                 }

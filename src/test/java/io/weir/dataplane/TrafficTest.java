@@ -97,8 +97,8 @@ class TrafficTest {
 
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
-        // Flows that earlier tests have deleted still occupy the flow table. The check of the table's usage below must
-        // include them.
+        // Count the deleted flows left over from earlier tests. They still occupy the flow table, so the expected table
+        // usage below includes them.
         long deleted = dataplane.counters().expiry().flows();
         try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {

@@ -85,7 +85,7 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void attaching_to_an_occupied_interface_fails_with_an_error_that_names_the_other_data_path(TcHook.Kind kind)
+    void the_attach_error_names_the_other_weir_instance_that_already_uses_the_interface(TcHook.Kind kind)
             throws Exception {
         attach(0, "front0", kind);
         inside("lb", () -> {
@@ -135,8 +135,8 @@ class TwoDataPathsTest {
     }
 
     /**
-     * Asserts that a process in the namespace "other" is told that the data path is attached in the namespace "lb".
-     * Both namespaces have an interface named "front0", so the interface's name alone would be misleading.
+     * Asserts that a query from another network namespace reports the namespace of the data path. The interface name
+     * alone would be ambiguous, because both namespaces have an interface "front0".
      */
     private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
@@ -214,7 +214,7 @@ class TwoDataPathsTest {
                 settings, new LoadedPrograms.Options(StubPrograms.files(), kind, Set.of(), _ -> {}));
     }
 
-    /** Whether the data path is attached to {@code front0} of {@code lb}. */
+    /** Returns whether the data path is attached to the interface "front0" in the namespace "lb". */
     private boolean isAttached(int number, TcHook.Kind kind) throws Exception {
         return inside("lb", () -> {
             TcHook hook = new TcHook(new HostRecord(pins.get(number)), kind);

@@ -29,7 +29,7 @@ class ProxyStatusTest {
     private static final List<List<TargetStatus>> GROUPS = List.of(group(1), group(1), group(2), group(1, 1));
 
     @Test
-    void the_weights_of_two_statuses_are_compared_in_target_order() {
+    void comparing_the_weights_of_two_proxies_is_equivalent_to_comparing_their_weight_lists() {
         Seed.times(2000, random -> {
             ProxyStatus one = status(random);
             ProxyStatus other = status(random);

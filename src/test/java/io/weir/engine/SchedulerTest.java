@@ -101,7 +101,7 @@ class SchedulerTest {
 
     @Test
     void closing_the_scheduler_interrupts_a_blocked_loop() throws InterruptedException {
-        // close() returns only after the loop has ended.
+        // The loop sets this flag when it exits. close() must not return before that.
         AtomicBoolean ended = new AtomicBoolean();
         scheduler.loop("waiting", () -> {
             try {
@@ -119,8 +119,8 @@ class SchedulerTest {
     }
 
     /**
-     * A task must run in the network namespace of the thread that submitted it. A new thread inherits the namespace of
-     * its creator, just like an InheritableThreadLocal, so the test checks such a variable instead.
+     * A task must inherit the network namespace of the submitting thread. The test uses an InheritableThreadLocal as a
+     * stand-in for the namespace, because a new thread inherits both from its creator.
      */
     @Test
     void a_task_runs_on_a_platform_thread_created_by_the_submitting_thread() {

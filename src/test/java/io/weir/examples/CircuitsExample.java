@@ -7,7 +7,10 @@ import io.weir.model.Endpoint;
 import java.util.List;
 import java.util.Optional;
 
-/** Opens a target's circuit breaker manually, then closes the breaker so that the weight returns gradually. */
+/**
+ * Shows how to open and close a target's circuit breaker manually. After the breaker closes, the target regains its
+ * weight gradually.
+ */
 public final class CircuitsExample {
 
     private CircuitsExample() {}

@@ -16,7 +16,7 @@ public final class ClusterExample {
 
     private ClusterExample() {}
 
-    /** Prints the cluster's nodes, and whether this node has received their target state and connections. */
+    /** Prints the cluster's nodes, and whether this node is in sync with them. */
     public static void print(LoadBalancer lb) {
         ClusterStatus status = lb.cluster().status();
         System.out.println(status.state() + ", " + status.size() + " nodes, in sync: " + status.isInSync());

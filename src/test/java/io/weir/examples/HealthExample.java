@@ -32,7 +32,7 @@ public final class HealthExample {
         }
     }
 
-    /** Waits until the checks report this status of a target. */
+    /** Waits for a notification that the target has the given health status. */
     private static Optional<HealthNotice> await(
             Subscription<HealthNotice> changes, Endpoint target, HealthTrack.Status status)
             throws InterruptedException {
@@ -64,8 +64,8 @@ public final class HealthExample {
     }
 
     /**
-     * Runs three checks now. The first is the target's configured health check and updates its health. The TCP and
-     * HTTP checks only return their results.
+     * Runs the target's configured health check, an extra TCP check and an extra HTTP check. Only the configured check
+     * updates the target's health status.
      */
     public static List<CheckResult> check(LoadBalancer lb, String proxy, Endpoint target) {
         Duration timeout = Duration.ofSeconds(2);

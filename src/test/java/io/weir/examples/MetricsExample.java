@@ -7,7 +7,7 @@ import io.weir.LoadBalancer;
 import java.io.IOException;
 import java.io.StringWriter;
 
-/** Publishes the load balancer's metrics together with those of the program. */
+/** Shows how an application can publish Weir's metrics together with its own metrics. */
 public final class MetricsExample {
 
     private MetricsExample() {}

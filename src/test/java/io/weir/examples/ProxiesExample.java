@@ -33,7 +33,7 @@ public final class ProxiesExample {
         // Weights are relative.
         lb.proxies().replaceTargets("api", new Group(List.of(Target.of(one, 70), Target.of(other, 30))));
 
-        // Clients of one network get their own targets.
+        // Route clients from 192.168.1.0/24 to a separate group of targets.
         Source lan = new Source.Prefix(Cidr.parse("192.168.1.0/24"));
         lb.routes("api").add(new SourceRoute(lan, new Group(List.of(Target.of(other))), false));
         lb.routes("api").replaceTargets(lan, all);

@@ -12,8 +12,9 @@ public final class StartExample {
     private StartExample() {}
 
     /**
+     * Starts a load balancer in the calling thread's network namespace. It runs until it is closed.
+     *
      * @param edn the text of a configuration. To read a file instead, use {@link ConfigFile#load}
-     * @return a load balancer that runs until it is closed, in the calling thread's network namespace
      */
     public static LoadBalancer start(String edn) {
         Desired desired = ConfigFile.parse(edn, "example");

@@ -9,15 +9,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds gaps between VRRP adverts of the same sender, in the output of tcpdump on all interfaces of a host. The times
- * are the kernel's packet timestamps. Not thread-safe.
+ * Measures the gaps between consecutive VRRP adverts of each sender. The input is tcpdump's output for all interfaces
+ * of a host, with kernel timestamps. Not thread-safe.
  */
 final class AdvertGaps {
 
     private static final Pattern ADVERT = Pattern.compile(
             "(?<second>\\d+)\\.(?<micro>\\d{6}) (?<device>\\S+) +(?<way>\\S+) +IP (?<sender>\\S+) > 224\\.0\\.0\\.18: VRRP.*");
 
-    /** Gaps longer than this are ignored. They mean that the sender was a VRRP backup, which sends no adverts. */
+    /**
+     * A gap between VRRP adverts is ignored if it is longer than this. Such a gap means that the sender was in the
+     * backup state, where it sends no adverts.
+     */
     private static final Duration ABSENCE = Duration.ofSeconds(2);
 
     private final Map<String, Instant> last = new HashMap<>();

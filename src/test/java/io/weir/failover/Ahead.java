@@ -5,15 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the command lines of the test client and the test server. These programs simulate separate hosts, so other
- * processes must not delay them. They therefore run at a raised priority; only keepalived has a higher one. Each
- * program gets its own JVM, because a JVM pause stops all threads.
+ * Builds the command lines of the test client and the test server.
+ *
+ * <p>Both programs run at a raised priority, second only to keepalived, so that other processes do not delay them. Each
+ * gets its own JVM, so that a JVM pause in one does not stop the other.
  */
 final class Ahead {
 
     /**
-     * A script that raises the priority of the whole process session. With autogroup scheduling, {@code nice} only
-     * ranks a process within its own session (sched(7)).
+     * A shell script that raises the scheduling priority of its autogroup, and then runs a command. {@code nice} alone
+     * is not enough, because it has no effect between autogroups. See sched(7).
      */
     private static final String AHEAD_OF_OTHER_SESSIONS =
             "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";
@@ -24,7 +25,7 @@ final class Ahead {
     static List<String> java(Class<?> program, String... arguments) {
         List<String> words =
                 new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", AHEAD_OF_OTHER_SESSIONS, "sh"));
-        // Tests are too short to benefit from the C2 compiler, so only benchmarks use C2.
+        // Turn off the C2 JIT compiler (level 4) in tests, which are too short to benefit. Benchmarks keep it on.
         String compilers = "-XX:TieredStopAtLevel=" + (Boolean.getBoolean("weir.quickStart") ? 1 : 4);
         words.addAll(program(compilers, "256m", program));
         words.addAll(List.of(arguments));

@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records the time at which the VIP is added to a host, as the host's kernel reports it. A process with real-time
- * priority takes the timestamp. The failover test timestamps its injected faults with the same clock.
+ * Records when the VIP is added to a host. A monitor process with real-time priority timestamps the kernel's address
+ * notifications. The test's injected faults are timed with the same clock, so the times are comparable.
  */
 final class Arrivals implements AutoCloseable {
 
@@ -85,7 +85,7 @@ final class Arrivals implements AutoCloseable {
                 }
             }
         } catch (IOException closed) {
-            // the reader was closed
+            // The monitor's output was closed, so stop reading.
         }
     }
 

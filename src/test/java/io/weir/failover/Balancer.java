@@ -24,7 +24,10 @@ public interface Balancer extends AutoCloseable {
     /** The ids of the load balancer's processes. */
     List<Long> processes();
 
-    /** Returns the lines for keepalived's vrrp_sync_group that run scripts when the VIPs move; may be empty. */
+    /**
+     * Returns the notify lines for the vrrp_sync_group block of keepalived.conf, or an empty string. These lines name
+     * the scripts to run when the VIPs move.
+     */
     String notifications();
 
     @Override

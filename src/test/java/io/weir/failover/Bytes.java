@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 /**
- * The content of a test stream, which depends only on the stream's number and the position. Each end can therefore
- * detect lost, repeated and changed bytes, and bytes from other connections.
+ * Generates the payload of a test connection. Each byte is computed from the stream's number and the byte's position.
+ * The receiver can therefore detect lost, repeated, corrupted and misdelivered bytes.
  */
 final class Bytes {
 

@@ -11,12 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps connections open through the load balancers and checks all their bytes, using a process in the client's
- * namespace. {@link #survey} reports what happened to the connections since {@link #mark}.
+ * Controls the client process of the failover test. That process keeps connections open through the load balancers and
+ * verifies every byte. Call {@link #mark} to start a measurement, and {@link #survey} to get the results.
  */
 public final class CheckingClient implements AutoCloseable {
 
-    /** The prefix of the client process's answer to a successful command. Any other answer is an error message. */
+    /**
+     * The client process starts its reply with this prefix if a command succeeded. Any other reply is an error message.
+     */
     static final String DONE = "done ";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -62,7 +64,10 @@ public final class CheckingClient implements AutoCloseable {
         ask("mark");
     }
 
-    /** Records when the failure under test occurred. The results cover all connections established before that time. */
+    /**
+     * Tells the client when the test injected the fault. The client then measures the survival of all connections that
+     * were established before that time.
+     */
     public void struck(Instant time) {
         ask("struck " + time);
     }

@@ -119,11 +119,10 @@ public final class Connections {
     }
 
     /**
-     * Opens new connections.
+     * Opens the connections that are due.
      *
-     * <p>One timer tick may close thousands of sockets, but Java frees their file descriptors only at the next
-     * {@code select()}. To avoid running out of descriptors, this method opens each short-lived connection one tick
-     * late.
+     * <p>Short-lived connections are opened one timer tick late, to avoid running out of file descriptors. The current
+     * tick may have closed thousands of sockets, and Java frees their descriptors only at the next {@code select()}.
      *
      * @param last the time of the previous tick
      */
@@ -142,14 +141,14 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Count the lifetime from the scheduled start, not the actual one. Otherwise a connection that opens late
-            // would also close late, and more than YOUNG short-lived connections could be open at once.
+            // Schedule the close relative to the connection's planned start time. If the actual start time were used,
+            // delayed connections could pile up and exceed the limit on open connections (YOUNG).
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }
 
     private static Kind kindOf(int number) {
-        // Connections alternate between IPv4 and IPv6. Dividing by 2 gives both families the same mix of kinds.
+        // Give two consecutive connections the same kind, because one uses IPv4 and the other IPv6.
         int place = number / 2 % 10;
         return place < BUSY ? Kind.BUSY : place < BUSY + PUSH ? Kind.PUSH : Kind.IDLE;
     }
@@ -187,8 +186,8 @@ public final class Connections {
         await("the connections are established", TIMEOUT, () -> {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
-        // Report failed connections now. The measurement would miss them, because it counts only the connections that
-        // are open when it begins.
+        // Check for connections that failed during setup. The later measurement would not report them, because it
+        // tracks only open connections.
         Map<String, Long> failures = order(() -> held.stream()
                 .flatMap(talk -> talk.failure().stream())
                 .collect(Collectors.groupingBy(reason -> reason, Collectors.counting())));

@@ -80,8 +80,8 @@ public final class Drill implements AutoCloseable {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
-            // Start the server before the nodes. Otherwise the server would fail its first health checks, and each node
-            // would then begin the server's slow start at a different time.
+            // Start the backend server before the load balancers, so that it passes its first health checks. Otherwise
+            // each load balancer would put the server into slow start, each at a different time.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
                 nodes.put(place, Node.on(rack, place, directory, maker));
@@ -138,11 +138,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Opens the long-lived connections, starts the short ones, and waits until the traffic is steady.
+     * Opens the long-lived connections, starts opening short-lived connections, and waits until the traffic is steady.
      *
-     * @param each the normal number of new connections per second
-     * @param before the number of new connections in a one-second burst before each measurement. There is a burst only
-     *     if this number is greater than {@code each}
+     * @param each the normal rate of new connections per second
+     * @param before the rate during the last second before each measurement; ignored unless it exceeds the normal rate
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -191,8 +190,8 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now. This may differ from {@code first}, the first node to take the VIP: if two
-     * nodes take it at the same time, one of them releases it again.
+     * Returns the node that has the VIP now, or {@code first} if no node has it. The first node to take the VIP does
+     * not always keep it, because two VRRP backups can become master at once.
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);
@@ -244,7 +243,10 @@ public final class Drill implements AutoCloseable {
         return watch(watch, rack::gather);
     }
 
-    /** Kills or suspends the load balancer's process on the master for the given time. */
+    /**
+     * Kills or suspends the load balancer process on the VRRP master, and observes the traffic for the given time. Then
+     * restarts or resumes the process.
+     */
     public Silence silence(boolean dies, Duration length) {
         Node node = nodes.get(master);
         Silence silence = look(length, () -> node.signalBalancer(dies ? "KILL" : "STOP"));

@@ -81,8 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // After this process was paused, accept() can fail for lack of file descriptors. It works again once
-                // this process has closed the connections that ended during the pause.
+                // Log the error and retry later. This process can run out of file descriptors after a stall, because it
+                // has not yet closed the sockets of finished connections.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }

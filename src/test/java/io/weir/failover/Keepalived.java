@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs keepalived on one host, using the example configuration with this host's paths.
+ * Runs keepalived on one host, using an example configuration with adjusted paths.
  *
- * <p>There are examples for only two hosts, so a third host uses the second host's example. The third host gets its own
- * name and a much lower priority, so that the two backups never take over at the same time.
+ * <p>Examples exist only for lb-1 and lb-2. The host lb-3 uses a copy of lb-2's example, with its own name and a much
+ * lower VRRP priority. The lower priority keeps lb-2 and lb-3 from becoming master at once.
  */
 public final class Keepalived implements AutoCloseable {
 
@@ -83,10 +83,10 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Removes the addresses and PID files of a killed keepalived, and starts a new one.
+     * Starts keepalived, after removing any addresses and PID files left by an earlier run.
      *
-     * <p>Logging to syslog is off, because without a syslog daemon the messages would go to the console. Writing to a
-     * serial console blocks a CPU for tens of milliseconds, which would delay the failover.
+     * <p>Syslog output is disabled. Without a syslog daemon it would go to the serial console, where a write blocks a
+     * CPU for tens of milliseconds and delays the failover.
      */
     public void start() {
         clean();

@@ -13,8 +13,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Sends HTTP requests to a node on the loopback address of its network namespace, without starting a process. It uses
- * plain sockets, because the JDK's HTTP clients would reuse a connection to the same address in another namespace.
+ * Sends HTTP requests to 127.0.0.1 inside a node's network namespace.
+ *
+ * <p>This class uses plain sockets. The JDK's HTTP clients pool connections by address, so they would mix up the
+ * namespaces.
  */
 public record LocalHttp(Path namespace) {
 

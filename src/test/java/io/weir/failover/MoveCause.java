@@ -4,8 +4,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The reasons why a VIP moves, recognized by messages in keepalived's log with {@code --log-detail}. If several match,
- * the first one wins.
+ * The reasons why a VIP moves to another host. Each constant lists the keepalived log messages ({@code --log-detail})
+ * that identify it. If a log matches several constants, the first constant wins.
  */
 public enum MoveCause {
     /** The kernel reported that an interface is down. */

@@ -75,8 +75,8 @@ public final class NatBalancer implements Balancer {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /**
-     * The fraction of connections that must be replicated. It is below 1 because connections open and close while they
-     * are being counted.
+     * The backup counts as in sync once it has this fraction of the master's connections. An exact match is not
+     * required, because connections open and close while they are being counted.
      */
     private static final double NEARLY_ALL = 0.99;
 

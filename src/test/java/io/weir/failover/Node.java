@@ -90,7 +90,7 @@ public final class Node implements AutoCloseable {
     /** Sends a signal to the processes, and returns the time at which it was sent. */
     private Instant signal(String signal, Stream<Long> processes) {
         String pids = processes.map(String::valueOf).collect(Collectors.joining(" "));
-        // Ignore errors from kill, because a keepalived script in the list may have exited already.
+        // Ignore errors from kill, because short-lived children of keepalived may have exited already.
         return Timed.now(namespace, "kill -" + signal + " " + pids + " || true");
     }
 

@@ -23,7 +23,8 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
         /**
-         * Connections opened in the period from 0.1 s before the start of the measurement until the failover.
+         * The newest connections at the time of the failover: those opened at most 0.1 s before the measurement
+         * started, or later.
          */
         YOUNGEST
     }

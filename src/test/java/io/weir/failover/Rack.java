@@ -138,9 +138,11 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Connects a host to the switch, and makes the veth behave like a real NIC. A NIC drops frames for other hosts,
-     * whereas a veth accepts everything that the switch floods. A veth also buffers only 256 frames, so a queue is
-     * added. The queue absorbs bursts of retransmissions from thousands of connections.
+     * Connects a host to the switch with a veth pair. Two settings make the veth behave like a real NIC.
+     *
+     * <p>Flooding is turned off on the switch port, because a veth does not filter out frames for other hosts.
+     *
+     * <p>Both ends get a transmit queue to absorb bursts of retransmissions, because a veth buffers only 256 frames.
      */
     private void plug(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
@@ -152,16 +154,16 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Returns the command that adds a transmit queue to a veth. Since Linux 6.16, this queue holds frames while the
-     * peer's ring buffer is full.
+     * Returns the command that adds a transmit queue to a veth. Since Linux 6.16, frames wait in this queue when the
+     * receive ring at the veth's other end is full.
      */
     private static String queue(String device) {
         return "tc qdisc replace dev " + device + " root pfifo limit " + QUEUED;
     }
 
     /**
-     * Removes the VIP from all hosts, and spreads the traffic over the given hosts by ECMP. The client and the backend
-     * compute their ECMP hashes independently, as two separate routers would.
+     * Adds ECMP routes that spread the traffic over the given hosts. The client and the backend compute their ECMP
+     * hashes independently, as two separate routers would.
      */
     public void spread(Place... over) {
         for (String role : List.of(CLIENT, BACKEND)) {
@@ -185,19 +187,18 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router between the client and the VIPs. The router is 192.0.2.1 on the client network, and the default
-     * gateway on the backend network.
+     * Adds a router between the client and the VIPs. The router has the address 192.0.2.1, and is also the backends'
+     * default gateway.
      *
-     * <p>Also moves the backend address 10.0.0.2 (and its IPv6 counterpart) to a host of its own. With two backend
-     * hosts, the test notices if a packet goes to the wrong one, because that host does not know the connection.
+     * <p>Also moves the second backend (10.0.0.2 and 2001:db8:1::2) to a separate host. A packet sent to the wrong
+     * backend then breaks its connection, which the test detects.
      */
     void route() {
         host(ROUTER, 1);
         plug(ROUTER, "eth0", "front", "router-0", 0);
         plug(ROUTER, "eth1", "back", "router-1", 0);
-        // Make ECMP hash the addresses, protocol and ports (policy 3). Do not use policy 1: behind a veth, it reuses
-        // the hash of the sender's socket. Linux changes a socket's hash at each TCP timeout, so the connection would
-        // move to another node.
+        // Use ECMP hash policy 3, which hashes the packet's 5-tuple. Policy 1 would move connections between nodes: on
+        // a veth it uses the sending socket's hash, which Linux changes at each TCP timeout.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
@@ -227,8 +228,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Disconnects both interfaces of a host at the same time. Their switch ports are in one link group, so the kernel
-     * takes both down before it notifies any process.
+     * Disconnects both interfaces of a host atomically. One command takes down the link group that contains both switch
+     * ports, so the kernel notifies processes only after both are down.
      */
     public Instant cut(Place place) {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");

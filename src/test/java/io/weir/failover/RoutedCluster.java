@@ -51,7 +51,10 @@ public final class RoutedCluster implements AutoCloseable {
         DIRECT_RETURN,
         /** Full NAT. Each node uses its own address in the backends' network as the source address. */
         HOST_SOURCES,
-        /** Full NAT with source addresses from :source-networks. The nodes announce them to the backends' gateway. */
+        /**
+         * Full NAT. The source addresses come from the :source-networks setting, and are announced by BGP to the
+         * backends' gateway.
+         */
         ROUTED_SOURCES
     }
 
@@ -283,8 +286,8 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until the router uses exactly these nodes as next hops for both VIPs. With {@link Layout#ROUTED_SOURCES},
-     * also waits for the routes to the NAT source addresses.
+     * Waits until the router's next hops for the IPv4 and IPv6 VIPs are exactly these nodes. With {@link
+     * Layout#ROUTED_SOURCES}, also waits for the routes to the NAT source addresses.
      */
     public void awaitRoutes(Place... places) {
         Map<String, List<String>> wanted = new HashMap<>();
@@ -304,7 +307,7 @@ public final class RoutedCluster implements AutoCloseable {
         });
     }
 
-    /** Returns the host number of a node, such as 2 for 10.0.0.2. The node's IPv6 address ends in the same number. */
+    /** Returns the last octet of a node's IPv4 address. The node's IPv6 address ends in the same number. */
     private static String hop(Place place) {
         return place.address().substring("10.0.0.".length());
     }

@@ -32,7 +32,7 @@ final class Survey {
      */
     private static final long UNANSWERED = SECOND * 9 / 10;
 
-    /** The interval between test requests. Each request is sent on the next idle connection. */
+    /** The client checks its idle connections one after another. This is the interval between two checks. */
     private static final long PROBE_EVERY = TimeUnit.MICROSECONDS.toNanos(250);
 
     /** The groups of connections that are idle unless the test sends a request. */
@@ -72,8 +72,7 @@ final class Survey {
     }
 
     /**
-     * Adds the connections that were established before the fault to the measurement. This includes connections that
-     * have already broken.
+     * Starts tracking every connection that was established before the fault, even if it has broken since.
      *
      * @param at the time at which the test injected the fault
      */
@@ -123,10 +122,7 @@ final class Survey {
         return talk.kind() == Kind.IDLE || talk.kind() == Kind.YOUNG ? probed : since;
     }
 
-    /**
-     * Ends the measurement and returns its results. They count the connections that have broken, and the "silent"
-     * connections, which are still waiting for overdue data.
-     */
+    /** Ends the measurement and returns its results, including the numbers of broken and stalled connections. */
     Outcome tell(long now, int perSecond) {
         Map<Group, Held> held = new EnumMap<>(Group.class);
         Map<String, Long> failures = new HashMap<>();

@@ -19,7 +19,7 @@ final class Talk {
     /** An answer that takes longer than this is overdue. This is long enough for several TCP retransmissions. */
     private static final long BEHIND = TimeUnit.SECONDS.toNanos(4);
 
-    /** What a connection does. */
+    /** The traffic pattern of a test connection. */
     enum Kind {
         /** The connection sends a request at a fixed interval. */
         BUSY,
@@ -161,7 +161,7 @@ final class Talk {
         try {
             channel.close();
         } catch (IOException gone) {
-            // the channel is closed anyway
+            // Ignore the error: the channel counts as closed even if close() fails.
         }
     }
 
@@ -175,8 +175,8 @@ final class Talk {
     }
 
     /**
-     * Whether the connection is open but stalled. It is stalled if data is overdue. A connection that sends requests is
-     * also stalled if its last answer is not newer than the time {@code since}.
+     * Whether the connection is open but stalled, which means that expected data is overdue. Except for {@link
+     * Kind#PUSH}, a connection also counts as stalled if it has received nothing after {@code since}.
      */
     boolean isBehind(long since, long now) {
         if (ended) {

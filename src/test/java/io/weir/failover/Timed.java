@@ -11,7 +11,7 @@ final class Timed {
 
     private Timed() {}
 
-    /** Runs a shell command in a network namespace and returns the command's start time. Ignores its exit status. */
+    /** Runs a shell command in a network namespace and returns its start time. The command must succeed. */
     static Instant now(Path namespace, String line) {
         String said =
                 Run.command("nsenter", "--net=" + namespace, "chrt", "--fifo", "10", "sh", "-c", "date +%s%N; " + line);

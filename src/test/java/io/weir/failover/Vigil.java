@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class Vigil implements AutoCloseable {
 
-    /** A gap between two VRRP advertisements is logged if it is longer than this time (two intervals). */
+    /** Gaps between VRRP adverts are logged if they exceed this limit, which is twice the advert interval. */
     private static final Duration LATE_ADVERT = Duration.ofMillis(100);
 
     private static final Duration BEFORE = Duration.ofSeconds(2);
@@ -106,7 +106,7 @@ public final class Vigil implements AutoCloseable {
                 taker.accept(line);
             }
         } catch (IOException closed) {
-            // the reader was closed
+            // The program's output was closed, so stop reading.
         }
     }
 

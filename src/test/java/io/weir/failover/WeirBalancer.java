@@ -57,14 +57,16 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Creates a full-NAT balancer. It uses the backends' gateway addresses as its source addresses. On failover, those
-     * addresses move to the new master together with the VIPs.
+     * Creates a full-NAT balancer. Its NAT source addresses are {@link Rack#GATEWAY} and {@link Rack#GATEWAY6}, which
+     * keepalived moves to the new master together with the VIPs.
      */
     public static WeirBalancer inFullNat(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
 
-    /** Creates a full-NAT balancer that uses SNI routes to send every connection to a second port of the backends. */
+    /**
+     * Creates a full-NAT balancer with SNI routes. The routes use a different backend port than the default targets.
+     */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
     }
@@ -212,9 +214,10 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Removes the BPF pins and the files in /run, as a power loss would. Deleting the network namespace is not enough:
-     * sockets that are still closing keep the old namespace alive for minutes. During that time, the pinned BPF links
-     * stay attached to its loopback interface, so Weir would refuse to start in the new namespace.
+     * Removes the BPF pins and the files in /run, as a power loss would.
+     *
+     * <p>If the pins stayed, Weir would refuse to restart, because its programs would still be attached in the host's
+     * old network namespace. A deleted namespace lives on for minutes, until all its sockets have closed.
      */
     @Override
     public void loseKernelState() {

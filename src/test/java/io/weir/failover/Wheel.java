@@ -40,8 +40,8 @@ final class Wheel {
     }
 
     /**
-     * Returns the milliseconds until the next work is due, but at most {@code longest}. The result is then rounded up
-     * to a whole number of ticks.
+     * Returns how many milliseconds to sleep until the next timer is due. The time is capped at {@code longest}, and
+     * then rounded up to whole ticks.
      */
     long pauseUntilWork(long longest) {
         int ticks = 1;

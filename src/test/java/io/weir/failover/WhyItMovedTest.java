@@ -33,8 +33,8 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_vip_move_is_blamed_on_the_failed_track_script() {
-        // The FAULT state that follows is only a result of the script's failure.
+    void a_failed_keepalived_track_script_is_reported_as_the_cause_of_a_vip_move() {
+        // The log shows both a failed script and the FAULT state. The failed script is the root cause.
         assertThat(MoveCause.of(List.of(
                         "lb-1 keepalived: VRRP_Script(weir_ready) failed (exited with status 1)",
                         "lb-1 keepalived: (clients) Entering FAULT STATE",

@@ -37,7 +37,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void an_older_peer_stays_in_sync_without_receiving_close_flags() {
+    void a_peer_too_old_to_support_tcp_close_flags_stays_in_sync() {
         nodes.carry(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));
@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void the_fin_flags_of_a_closed_flow_reach_a_peer_that_also_forwards_it() {
+    void fin_flags_are_replicated_even_if_both_nodes_forward_the_flow() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);
@@ -83,8 +83,8 @@ class CloseFlagsTest {
     }
 
     /**
-     * A connection's FINs may have gone through the peer, so this node may not know that the connection has closed. The
-     * node finds such connections with one round of TCP probes.
+     * A node can miss the end of a connection if the FINs pass through its peer. The node therefore sends TCP probes to
+     * find out which connections have closed.
      */
     @Test
     void a_node_sends_tcp_probes_when_a_restarted_peer_is_back_in_sync() {
@@ -109,7 +109,7 @@ class CloseFlagsTest {
                 head, List.of(new FlowFrame.Change(true, Flows.numbered(1).withCloseFlags(BOTH_FINS))));
         byte[] expected = HexFormat.of().parseHex(HexFormat.of().formatHex(FlowFrameWriter.write(open)) + "03");
         expected[0] = 6;
-        expected[expected.length - 20] = 32; // the flags byte of the flow's 20-byte record; 32 means "has close flags"
+        expected[expected.length - 20] = 32; // sets the "has close flags" bit in the 20-byte flow record
 
         assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);

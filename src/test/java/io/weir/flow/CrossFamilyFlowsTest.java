@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void flows_that_keep_their_address_family_are_replicated_in_the_older_frame_formats() {
+    void flows_without_ipv4_ipv6_translation_are_replicated_in_the_older_frame_formats() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -83,7 +83,10 @@ class CrossFamilyFlowsTest {
                 "06" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
     }
 
-    /** A frame must have version 7 if it contains a cross-family flow, and an older version otherwise. */
+    /**
+     * Frame version 7 is required if a frame contains a flow translated between IPv4 and IPv6. All other frames must
+     * use an older version.
+     */
     @Test
     void a_replication_frame_with_the_wrong_version_for_its_flows_is_refused() {
         byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
@@ -99,7 +102,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void an_older_peer_stays_in_sync_although_it_gets_no_cross_family_flows() {
+    void a_peer_too_old_to_support_ipv4_ipv6_translation_stays_in_sync() {
         SideBySide.Node owner = nodes.add("lb-1");
         SideBySide.Node current = nodes.add("lb-2");
         nodes.withoutCrossFamily.add(new NodeId("lb-3"));
@@ -107,7 +110,7 @@ class CrossFamilyFlowsTest {
         owner.open(2);
         open(owner, TO_V4);
         nodes.run(MOMENT);
-        nodes.restart(older, false); // after its restart, the older peer receives all flows again, not only changes
+        nodes.restart(older, false); // the restart triggers a full resync
         open(owner, TO_V6);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
@@ -124,7 +127,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void an_older_peer_is_not_told_when_a_cross_family_flow_ends() {
+    void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_running_an_older_version() {
         SideBySide.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
         nodes.add("lb-2"); // the test fails if lb-2 is sent a frame of a version that it does not support

@@ -40,9 +40,8 @@ class FlowExchangeTest {
     }
 
     /**
-     * A node sends TCP probes on idle connections, to find out which of them have closed. The reply to a probe may
-     * arrive at the new peer instead of at this node. The peer needs the flow to translate that reply, so the probes
-     * must wait until the peer has all flows.
+     * A node sends TCP probes to find out which idle connections have closed. A reply may be routed to the new peer,
+     * which can handle it only if it already has the flow.
      */
     @Test
     void a_node_probes_idle_connections_only_after_a_new_peer_has_received_all_flows() {
@@ -121,7 +120,7 @@ class FlowExchangeTest {
         assertThat(two.exchange.isInSync()).isTrue();
         ReplicationStatus.Peer peer = nodes.status(one).peers().get(two.id);
         assertThat(peer.restarts()).isZero();
-        assertThat(peer.sentBytes() - before).isLessThan(20_000); // only bucket checksums and a few flows
+        assertThat(peer.sentBytes() - before).isLessThan(20_000); // far less than a full resync would send
         assertThat(nodes.status(two).peers().get(one.id).repairs()).isEqualTo(1);
     }
 
@@ -147,7 +146,7 @@ class FlowExchangeTest {
         assertThat(two.tables.shadows.keySet()).isEqualTo(one.tables.own.keySet());
     }
 
-    /** Opens a flow whose event does not reach the peers. */
+    /** Opens a flow, but removes it from the replication frames, so that the peers do not learn of it. */
     private void openWithLostEvent(SideBySide.Node node, int number) {
         nodes.damage = frame -> FlowFrameReader.read(frame) instanceof FlowFrame.Changes changes
                 ? FlowFrameWriter.write(new FlowFrame.Changes(changes.head(), List.of()))
@@ -171,8 +170,7 @@ class FlowExchangeTest {
             assertThat(two.exchange.isInSync()).isTrue();
             one.close(1);
         }
-        // The loop above sent a malformed frame and an empty frame. The empty frame simulates a lost frame, so it is
-        // not counted as malformed.
+        // Only the first of the two bad frames counts as malformed. The simulated network dropped the second.
         assertThat(nodes.status(two).malformed()).isEqualTo(1);
     }
 
@@ -267,7 +265,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_flow_that_the_table_keeps_refusing_is_requested_again_with_exponential_backoff() {
+    void a_replica_that_cannot_be_stored_is_requested_again_with_exponential_backoff() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.unwanted = Optional.of(SideBySide.key(1));
         one.open(1);
@@ -322,7 +320,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_initial_sync_is_not_slower_after_a_long_time_without_peers() {
+    void the_duration_of_the_initial_sync_does_not_depend_on_how_long_a_node_ran_alone() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 

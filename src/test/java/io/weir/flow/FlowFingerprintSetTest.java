@@ -58,7 +58,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_flag_stays_with_its_flow_until_the_flow_is_replaced_or_removed() {
+    void a_flagged_flow_stays_flagged_until_it_is_replaced_or_removed() {
         Seed.times(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();
@@ -73,7 +73,7 @@ class FlowFingerprintSetTest {
                     continue;
                 }
                 flagged.remove(flow);
-                if (action == 1 || i > 10_000) { // the table first grows, and then shrinks
+                if (action == 1 || i > 10_000) { // the second half of the run only removes flows
                     flows.remove(flow);
                 } else {
                     flows.put(flow);
@@ -154,7 +154,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void the_digest_of_a_bucket_changes_even_if_two_of_its_flows_swap_targets() {
+    void swapping_the_targets_of_two_flows_changes_the_digest_of_their_hash_bucket() {
         List<FlowRecord> two = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -224,8 +224,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // The test splits the result into two halves, so it needs an even number of flows. To ensure that, set bit
-            // 0 in every fingerprint. An odd number of fingerprints then never XORs to zero.
+            // Set bit 0 of every fingerprint, so that only an even number of fingerprints can XOR to zero. The caller
+            // needs an even number, because it splits the flows into two equal halves.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

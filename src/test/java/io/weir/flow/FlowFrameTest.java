@@ -20,8 +20,8 @@ class FlowFrameTest {
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
 
     /**
-     * A recorded replication frame of version 3. It holds a header, the listeners, the targets and two flows. The first
-     * flow is open and SYN-proxied (spliced), so it has a TCP sequence offset. The second is an ordinary closed flow.
+     * A recorded replication frame of version 3. It holds a header, the listeners, the targets and two flows: an open
+     * flow with a TCP sequence offset, and a closed flow without an offset.
      */
     private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
             + "000100c000025001bb03776562"
@@ -39,7 +39,7 @@ class FlowFrameTest {
             assertThat(bytes.length).isLessThanOrEqualTo(PeerLink.MAX_FRAME);
             FlowFrame read = FlowFrameReader.read(bytes);
             assertThat(FlowFrameWriter.write(read)).isEqualTo(bytes);
-            if (!(frame instanceof FlowFrame.BucketSums)) { // equals() would compare its arrays by identity
+            if (!(frame instanceof FlowFrame.BucketSums)) { // BucketSums.equals() compares arrays by identity
                 assertThat(read).isEqualTo(frame);
             }
         });
@@ -57,7 +57,7 @@ class FlowFrameTest {
                     .as("what that version gets: " + name)
                     .isEqualTo(sent);
             FlowFrame read = FlowFrameReader.read(sent);
-            if (frame instanceof FlowFrame.BucketSums sums) { // equals() would compare its arrays by identity
+            if (frame instanceof FlowFrame.BucketSums sums) { // BucketSums.equals() compares arrays by identity
                 assertThat(((FlowFrame.BucketSums) read).counts()).isEqualTo(sums.counts());
                 assertThat(((FlowFrame.BucketSums) read).sums()).isEqualTo(sums.sums());
             } else {
@@ -67,7 +67,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_randomly_damaged_frame_is_either_refused_or_can_be_written_back_unchanged() {
+    void a_corrupted_frame_is_either_rejected_or_survives_a_round_trip() {
         Seed.times(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
             switch (random.nextInt(3)) {
@@ -76,7 +76,7 @@ class FlowFrameTest {
                 default -> random.nextBytes(bytes);
             }
             try {
-                // A frame that parses must be written back unchanged.
+                // If the frame still parses, serializing it again must give the same bytes.
                 assertThat(FlowFrameWriter.write(FlowFrameReader.read(bytes))).isEqualTo(bytes);
             } catch (Frames.MalformedException refused) {
                 assertThat(refused.getMessage()).isNotBlank();
@@ -143,7 +143,7 @@ class FlowFrameTest {
 
     /** A SILENCE frame announces that replication is disabled. */
     @Test
-    void a_silence_frame_with_a_nonzero_header_is_refused() {
+    void a_frame_of_type_SILENCE_is_refused_if_its_header_is_not_zero() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 
@@ -163,7 +163,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_flow_adds_19_bytes_to_a_frame_if_the_frame_already_has_its_listener_and_target() {
+    void a_second_flow_with_the_same_listener_and_target_adds_19_bytes_to_a_frame() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
         int one = writer.bytes();

@@ -42,7 +42,7 @@ class FlowOwnersTest {
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
             three.packet(7);
-            one.packet(7); // both nodes forward the flow; the last one to report it is the owner
+            one.packet(7); // nodes one and three now both forward flow 7
             nodes.run(Duration.ofSeconds(1));
         }
         nodes.leave(one);
@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_times_out_on_one_node_is_replicated_back_from_its_peer() {
+    void a_node_gets_a_replica_of_its_expired_flow_if_a_peer_still_forwards_the_flow() {
         // The flow times out on node one, while node two is still forwarding its packets.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        // Kill node one, and tell node two that there is another survivor, "lb-3". Node two therefore takes only half
-        // of the flows. But "lb-3" does not exist, so the other half stays unclaimed.
+        // Kill node one, and make node two believe that a node "lb-3" is also alive. Node two leaves half of the dead
+        // node's flows for "lb-3" to take over. These flows stay unclaimed, because "lb-3" does not exist.
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
@@ -245,7 +245,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_survive_if_their_owner_reboots_while_its_peer_restarts() {
+    void flows_survive_a_simultaneous_reboot_of_their_owner_and_process_restart_of_the_peer() {
         // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
         // takes the flows over.
         nodes.carry(one, 100);

@@ -52,8 +52,8 @@ class FlowSimulationTest {
     }
 
     /**
-     * Runs each seed twice, then draws one more random number from each run. Runs that had diverged would almost surely
-     * draw different numbers.
+     * Runs the simulation twice with each seed, and compares the next random number of the two runs. If the runs had
+     * diverged, these numbers would almost certainly differ.
      */
     @Test
     void the_same_seed_gives_the_same_simulation() {
@@ -167,7 +167,7 @@ class FlowSimulationTest {
                 .allMatch(node -> site.tables(node).count(gone) == 0);
     }
 
-    /** The nodes that own each open connection. */
+    /** Returns one list for each open connection, containing the nodes that own the connection. */
     private static List<List<NodeId>> carriers(Site site, Set<NodeId> nodes) {
         return site.conversations().stream()
                 .filter(conversation -> !conversation.over)

@@ -64,7 +64,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void flow_tables_are_not_compared_until_the_current_transfer_has_ended() {
+    void flow_tables_are_not_compared_while_a_bulk_transfer_of_flows_is_running() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -83,7 +83,7 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        // Now the peer does send flow changes, as it might after a restart with replication enabled.
+        // Simulate that the peer has restarted with replication enabled, and now sends flow changes.
         receive(new FlowFrame.Changes(head(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);

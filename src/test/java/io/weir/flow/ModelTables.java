@@ -49,10 +49,13 @@ final class ModelTables implements OwnFlows, Shadows {
     long capacity = Long.MAX_VALUE;
     boolean fails;
 
-    /** The key of a flow whose replica the model refuses to store, as if the table were full. */
+    /** The table refuses to store a replica with this key. This simulates a full table. */
     Optional<Key> unwanted = Optional.empty();
 
-    /** A target that this node's configuration lacks. Replicas that use it are stored, but reported as unknown. */
+    /**
+     * Simulates a target that is missing from this node's configuration. The table still stores replicated flows to
+     * this target, but reports that their target is unknown.
+     */
     Optional<Endpoint> unknownTarget = Optional.empty();
 
     record Key(Protocol protocol, Flow.Peer client, Flow.Peer vip) {
@@ -284,7 +287,7 @@ final class ModelTables implements OwnFlows, Shadows {
         return idle.compareTo(flow.idle()) < 0 || idle.compareTo(Duration.ofSeconds(2)) < 0;
     }
 
-    /** Whether another peer has reported a newer connection with the same addresses and ports. */
+    /** Whether the table already has a newer flow with the same 5-tuple, from a peer other than {@code owner}. */
     private boolean isOutdated(NodeId owner, FlowRecord flow) {
         Shadow shadow = shadows.get(Key.of(flow));
         return shadow != null

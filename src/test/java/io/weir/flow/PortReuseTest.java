@@ -45,7 +45,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_newer_of_two_connections_with_the_same_5_tuple_wins_regardless_of_report_order() {
+    void the_newer_of_two_flows_with_the_same_5_tuple_wins_even_if_the_older_is_replicated_last() {
         SideBySide.Node two = openLater();
         assertWay(one, LATER);
         assertThat(one.tables.count(two.id)).isEqualTo(1);
@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void an_old_connection_is_replicated_again_when_the_connection_that_replaced_it_closes() {
+    void the_older_of_two_flows_with_the_same_5_tuple_is_replicated_again_after_the_newer_closes() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

@@ -100,7 +100,7 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void a_table_scan_recovers_the_flows_whose_events_overflowed_the_queue() {
+    void a_table_scan_recovers_missed_flows_after_the_event_queue_overflows() {
         CountDownLatch walks = new CountDownLatch(1);
         ReplicationThread one = start(ONE, new Carried(MANY, walks), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread two = start(TWO, new NoFlows(), held);

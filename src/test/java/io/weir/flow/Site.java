@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Simulates clients that talk to servers through the nodes of a cluster. There are two kinds of routing. One sends all
- * packets to a single node, like a floating address. The other spreads the packets over the nodes, like ECMP routers.
- * The routing changes when {@link #reroute} is called, and when a node stops forwarding.
+ * Simulates clients that talk to servers through a cluster. The simulated network either sends all packets to one node
+ * (like VRRP) or spreads them over the nodes (like ECMP). The routing changes when {@link #reroute} is called or a node
+ * stops forwarding.
  */
 final class Site {
 
@@ -38,7 +38,10 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** Selects the routing. With 0 or 1, all packets go to one node. A higher value seeds the simulated ECMP hash. */
+    /**
+     * Selects how packets are routed to nodes. The values 0 and 1 send all packets to one node. Higher values select
+     * ECMP, and also serve as its hash seed.
+     */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -46,13 +49,16 @@ final class Site {
         final Key key;
         final Way way;
         final long opened;
-        /** The hosts to which the connection was replicated within the allowed replication lag. */
+        /** The hosts that received a replica of this connection before the replication deadline. */
         final Set<Machine> replicas = new HashSet<>();
 
         long lastPacket;
         boolean over;
 
-        /** Whether the connection was reset because its packets reached a node that had not yet received its flow. */
+        /**
+         * Whether the connection was reset. This happens if a packet reaches a node before the flow is replicated
+         * there.
+         */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {
@@ -231,8 +237,8 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection. Some TCP connections simulate SNI routing. They all get the same target, so
-     * only a random TCP sequence offset distinguishes their {@link Way} values.
+     * Picks a target for a new connection. Some TCP connections, chosen at random, simulate SNI routing: they get a
+     * fixed target and a random TCP sequence offset.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

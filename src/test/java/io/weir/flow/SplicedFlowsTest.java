@@ -56,7 +56,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void when_a_node_dies_a_peer_that_supports_sni_takes_over_its_sni_flows_at_once() {
+    void the_sni_flows_of_a_dead_node_are_taken_over_at_once_by_an_sni_capable_peer() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -65,7 +65,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void replacing_a_plain_flow_by_an_sni_routed_flow_or_vice_versa_needs_no_resync() {
+    void reusing_a_5_tuple_for_plain_and_sni_routed_flows_causes_no_resync() {
         one.open(1);
         nodes.run(MOMENT);
         one.tables.own.clear();
@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_older_node_needs_no_resync_after_an_sni_flow_replaces_its_own_flow() {
+    void a_node_without_sni_support_stays_in_sync_when_an_sni_flow_replaces_a_plain_flow() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -93,9 +93,8 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The flow's sequence offset has changed from 7 to 8. Node "one" has missed the change, because the test
-        // discards its flow events. The next line reconnects "one" to a third node. That makes "one" rescan its flow
-        // table and find the change. The checksums of "one" and "two" then differ, which triggers the repair.
+        // Force node "one" to rescan its flow table, by reconnecting it to a peer. The scan finds the new sequence
+        // offset (8). Node "two" still has the old offset (7), so the next checksum comparison triggers a repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

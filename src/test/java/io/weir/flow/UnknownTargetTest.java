@@ -9,7 +9,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A backup cannot take over flows to a target that it lacks. Tests how long such flows block {@code weir standby}. */
+/**
+ * Tests replicated flows whose target is missing from the backup node's configuration. The backup cannot take over such
+ * flows, so they block a planned failover ({@code weir standby}).
+ */
 class UnknownTargetTest {
 
     private static final String UNKNOWN = "10.1.0.9:8080";
@@ -29,7 +32,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_can_take_over_after_the_last_flow_to_an_unknown_target_has_ended() {
+    void failover_is_blocked_until_the_last_flow_to_a_target_unknown_to_the_backup_ends() {
         master.close(2);
         assertThat(canTakeOver()).isFalse();
         master.close(3);
@@ -37,14 +40,14 @@ class UnknownTargetTest {
     }
 
     @Test
-    void the_backup_can_take_over_after_the_clients_have_reconnected_to_a_known_target() {
+    void failover_is_unblocked_when_clients_reconnect_to_a_target_configured_on_the_backup() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();
     }
 
     @Test
-    void the_backup_can_take_over_after_a_reload_only_if_the_reload_adds_the_target() {
+    void reloading_the_backup_unblocks_failover_only_if_the_missing_target_is_added() {
         backup.exchange.configured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();

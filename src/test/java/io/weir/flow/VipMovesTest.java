@@ -26,7 +26,7 @@ class VipMovesTest {
         nodes.run(MOMENT);
     }
 
-    /** Connection 1 was reset, so it is not taken over. */
+    /** Also checks that the new master does not take over a connection that was closed by a TCP RST. */
     @Test
     void a_new_vrrp_master_takes_over_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
@@ -64,18 +64,17 @@ class VipMovesTest {
     }
 
     /**
-     * The backup gets the VIP first. The traffic follows several seconds later, when the {@code :address-hook} program
-     * has rerouted it.
+     * After a failover, the network can keep sending traffic to the old master for several seconds, until the {@code
+     * :address-hook} program has rerouted the VIP.
      */
     @Test
-    void idle_connections_reach_the_new_master_even_if_the_traffic_moves_late() {
+    void the_new_master_takes_over_idle_connections_even_if_rerouting_the_vip_is_delayed() {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The backup has now taken over both flows, but the network still sends their packets to the old master. The
-        // old master has probed both idle flows, so it receives a reply for each. The reply for flow 0 arrives just
-        // after the takeover, so both nodes own flow 0. The reply for flow 1 arrives 4 s later, so the old master takes
-        // flow 1 back.
+        // Simulate replies to TCP probes that still reach the old master after the failover. The reply on flow 0
+        // arrives at once, which leaves both nodes owning that flow. The reply on flow 1 arrives 4 s later, which makes
+        // the old master its only owner.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);
@@ -87,7 +86,7 @@ class VipMovesTest {
         backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
         nodes.run(VipMoves.DELAY.plus(MOMENT));
         assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
-        backup.packet(0); // the reply to the probe
+        backup.packet(0); // simulates the reply to the backup's TCP probe
         nodes.run(Duration.ofSeconds(20));
         assertThat(master.tables.own).isEmpty();
         assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0), SideBySide.key(1));

@@ -46,7 +46,9 @@ abstract class AccessLogCases {
         this.log = site.lab().file("logs").resolve("access.log");
     }
 
-    /** Configures proxies with names that no other test uses, so that other tests add no log lines for them. */
+    /**
+     * Enables the access log. The proxies get unique names, to keep their log lines apart from those of other tests.
+     */
     @BeforeAll
     void enableLog() {
         site.cables().forEach(Link::withoutOffloads);
@@ -113,8 +115,8 @@ abstract class AccessLogCases {
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The test cannot predict the exact packet counts. Weir does not count the first datagrams: counting starts
-        // with the first datagram that the client sends after a reply. Also, the client may resend a datagram.
+        // The exact packet counts are unpredictable, because the client may resend datagrams. Also, Weir starts
+        // counting a UDP flow only when the client sends again after the first reply.
         int questions = datagrams.path("packets-to-target").asInt();
         int answers = datagrams.path("packets-to-client").asInt();
         assertThat(questions).isPositive();

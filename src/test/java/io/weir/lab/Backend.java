@@ -121,12 +121,12 @@ final class Backend implements AutoCloseable {
         return literal(address.getAddress()) + " " + address.getPort();
     }
 
-    /** Formats an address without its zone, as {@link Conversation} does. */
+    /** Formats an address without its IPv6 zone ID (such as %eth0), as {@link Conversation} does. */
     static String literal(InetAddress address) {
         return address.getHostAddress().replaceFirst("%.*", "");
     }
 
-    /** Closes the sockets and waits for their threads. The port is free for another server only after that. */
+    /** Closes the sockets, and waits for their threads to exit, so that another server can bind the port. */
     @Override
     public void close() {
         try {

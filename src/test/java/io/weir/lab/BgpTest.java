@@ -97,8 +97,8 @@ class BgpTest {
     }
 
     /**
-     * Waits until the trace shows a server's reply to {@code source}. Asserts that Weir changed the reply's source
-     * address to {@code vip}.
+     * Waits until {@code weir trace} prints a reply that is addressed to the NAT address {@code source}. Asserts that
+     * Weir forwarded the reply with {@code vip} as the sender.
      */
     private static void assertTracesReplies(Program trace, String source, String vip) {
         String to = " > " + source + ":";
@@ -106,7 +106,7 @@ class BgpTest {
                 .containsSubsequence(" web", to, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
     }
 
-    /** Returns two nodes in direct server return mode. Reuses the first test's nodes if that test has passed. */
+    /** Returns a two-node cluster in direct server return mode. Reuses the cluster of an earlier test if possible. */
     private RoutedCluster pairInDirectReturn() throws Exception {
         RoutedCluster cluster = pair;
         if (cluster == null) {
@@ -194,7 +194,7 @@ class BgpTest {
     void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
-            // A different table size makes the node copy its flows into new tables, as an upgrade does.
+            // Simulate an upgrade by changing the flow table's size. Both make the node copy its flows into new tables.
             cluster.edit(
                     TWO,
                     text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
@@ -219,7 +219,7 @@ class BgpTest {
     void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
         try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
-            // One at a time, because four nodes that load their programs at once can exceed the start timeout.
+            // Start the nodes one at a time. Loading their BPF programs in parallel can exceed the start timeout.
             Stream.of(TWO, THREE, FOUR).forEach(cluster::start);
             cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
             client.hold(10_000);
@@ -245,8 +245,8 @@ class BgpTest {
     }
 
     /**
-     * Each node uses its own host address as the NAT source. First, node THREE joins and node ONE goes on standby. All
-     * connections survive these route changes. Then node ONE loses power.
+     * Each node uses its own host address as the NAT source. Before it powers a node off, the test also checks that no
+     * connection breaks when a node joins or goes on standby.
      */
     @Test
     @Tag("slow")
@@ -269,8 +269,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // "ofOne" counts the connections that use the address of node ONE. These connections are lost.
-                    // The count may include a few health checks, so allow a small difference.
+                    // Only the connections with node ONE's source address ("ofOne") should be lost. Allow a small
+                    // error, because "ofOne" may include health check connections.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -299,9 +299,10 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_only_while_a_proxy_that_the_peer_lacks_has_open_connections() throws Exception {
+    void open_connections_block_standby_if_their_proxy_is_not_configured_on_the_peer() throws Exception {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
-            // In direct server return, the record of a closed connection stays for the idle timeout.
+            // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
+            // timeout expires.
             cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :connection-timeout-sec 5"));
             cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
             cluster.start(ONE);
@@ -329,8 +330,8 @@ class BgpTest {
     }
 
     /**
-     * Drains one of the two servers, so that the test detects lost flow records. Without its record, a connection to
-     * the drained server would move to the other server and break.
+     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
+     * the drained server, the node picks the other server, and the connection breaks.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

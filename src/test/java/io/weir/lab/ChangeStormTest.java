@@ -50,8 +50,8 @@ class ChangeStormTest {
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
-     * The number of client ports. It is small on purpose, so that clients reuse ports. A client may then connect to
-     * listener B while the data path still has an old flow from the same client port to listener A.
+     * The number of client ports. It is deliberately small, to test port reuse: a new connection may use a client port
+     * that still has an old flow to another listener.
      */
     private static final int CLIENT_PORTS = 2_000;
 
@@ -154,9 +154,9 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from a client port that no other connection uses. The test picks the port itself, because
-         * the kernel might use one client port for connections to two listeners. If both connections reached the same
-         * server, the server could not tell them apart.
+         * Opens a connection from an unused client port. The kernel must not pick the port, because it may give the
+         * same port to connections to different listeners. Such connections would collide if they reached the same
+         * server.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);

@@ -68,8 +68,8 @@ abstract class CircuitCases {
     }
 
     /**
-     * Both proxies have the same target, which is configured without a port, so Weir keeps each packet's destination
-     * port. The proxies listen on different ports, and therefore reach different services on the target's host.
+     * Two proxies listen on different ports and share a target address. The target has no configured port, so each
+     * proxy forwards to its own port number and reaches a different service.
      */
     @Test
     void errors_through_one_proxy_do_not_open_the_circuit_of_another_proxy() {

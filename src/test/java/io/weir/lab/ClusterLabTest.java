@@ -134,7 +134,7 @@ class ClusterLabTest {
         return nodes.get(number - 1);
     }
 
-    /** Gives a node the VIP and the servers' gateway, as VRRP would. */
+    /** Assigns the VIP and the servers' gateway address to a node, as VRRP would. */
     private static void take(Host node) {
         node.address("eth0", VIP + "/32", GATEWAY + "/24");
         lead(node);
@@ -174,7 +174,7 @@ class ClusterLabTest {
     }
 
     private static void awaitPeer(int number) {
-        // A node that is still starting on a busy host may miss a ping, and is suspected until it has answered.
+        // Poll, because a peer that starts slowly may miss a ping and briefly be in the "suspect" state.
         Await.until("lb-" + number + " sees its peer alive and in sync", () -> {
             JsonNode seen = get(number, "cluster/nodes").at("/lb-" + (3 - number));
             return seen.path("in-sync").asBoolean()
@@ -242,9 +242,8 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync and hold two replicated connections in total. The count per node can vary, because
-     * a connection can change its owner. Weir sends keepalive probes on idle connections, and the node that receives
-     * the answer becomes the owner.
+     * Whether the nodes are in sync and together hold two replicated connections. Only the total is checked, because a
+     * connection's owner can change: the node that receives the reply to a keepalive probe becomes the owner.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
@@ -299,7 +298,7 @@ class ClusterLabTest {
             assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 
             int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();
-            // To all other hosts, a host without a link is dead. Its process stays, so that a later test can reuse it.
+            // Simulate a host failure by taking the link down. Keep the Weir process running for a later test.
             node(1).run("ip link set eth0 down");
             take(node(2));
 
@@ -316,11 +315,11 @@ class ClusterLabTest {
         }
     }
 
-    /** The previous test has left the first node's link down, and the VIP on the second node. */
+    /** This test depends on the state left by the previous test: node 1's link is down, and node 2 has the VIP. */
     @Test
     @Order(6)
     @Tag("slow")
-    void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_in_the_meantime() throws Exception {
+    void a_node_takes_over_connections_if_their_owner_died_while_the_node_was_restarting() throws Exception {
         running.getFirst().kill();
         node(1).run("ip link set eth0 up");
         startAgain(1);

@@ -58,7 +58,7 @@ record Console(Host host) {
         }
     }
 
-    /** The effective weights of the proxy {@code web}. */
+    /** Returns the effective weight of each target of the proxy {@code web}. */
     List<Integer> weights() {
         return StreamSupport.stream(get("health/web").path("effective-weights").spliterator(), false)
                 .map(JsonNode::asInt)

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.weir.testing.Run;
 import java.util.List;
 
-/** A Consul agent from conda-forge. It has one service, {@code web}. */
+/** Runs a Consul agent, installed from conda-forge, with a single service named {@code web}. */
 record Consul(Host host, Program agent) {
 
     static final String SERVICE = "_web._tcp.service.consul";

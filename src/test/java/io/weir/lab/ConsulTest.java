@@ -26,13 +26,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ConsulTest {
 
-    /** The SRV records of this many instances exceed 4,096 bytes, the largest common size of a UDP answer. */
+    /**
+     * The number of service instances. It is large enough that the SRV answer exceeds 4,096 bytes, the largest common
+     * limit for DNS over UDP.
+     */
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles that each measurement covers. One cycle is not enough. If Weir wrongly keeps a
-     * removed instance, Weir's cycle is longer than the test expects. The measurement could then end before that
-     * instance gets a connection.
+     * The number of round robin cycles in each measurement. The second cycle is needed to detect an instance that Weir
+     * should have removed: a single cycle could end before that extra instance gets a connection.
      */
     private static final int CYCLES = 2;
 
@@ -94,16 +96,17 @@ class ConsulTest {
         weights.remove(name(1));
         assertSteadyShares(consul, "one is left");
 
-        // Consul answers NXDOMAIN for a service without instances, which Weir treats as a failed lookup.
+        // Remove the last instance. Consul then answers NXDOMAIN. Weir treats that as a failed lookup, and keeps using
+        // the instance.
         consul.deregister(name(0));
         node.await(line -> line.contains("discovery_failed"));
         assertSteadyShares(consul, "the last instance stays in use");
     }
 
     /**
-     * Consul puts only three of the five instances into its UDP answer. That answer is below the DNS forwarder's limit
-     * of 512 bytes, so the forwarder does not truncate it. Weir can tell that the answer is incomplete only because
-     * Consul itself sets the truncation (TC) flag ("enable_truncate").
+     * Consul's UDP answer lists only three of the five instances. With "enable_truncate", Consul sets the TC flag,
+     * which tells Weir that the answer is incomplete. dnsmasq would not set the flag itself, because the answer is
+     * below its limit of 512 bytes.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

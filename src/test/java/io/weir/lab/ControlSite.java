@@ -20,13 +20,13 @@ final class ControlSite implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 300;
 
-    /** Used in place of a server's name when no server answered the connection. */
+    /** The placeholder for the server name of a connection that got no answer. */
     static final String NOBODY = "nobody";
 
     private final Site site;
     private final Weir weir;
 
-    /** The offset of the listener's and the servers' ports from the default ports of {@link Site}. */
+    /** This offset is added to the default listener port and server port of {@link Site}. */
     private final int portOffset;
 
     private final List<Backend> servers = new ArrayList<>();
@@ -75,9 +75,10 @@ final class ControlSite implements AutoCloseable {
     }
 
     /**
-     * Reloads the running node with a new proxy {@code web}, so that tests can share the node. The listener and the
-     * servers get ports that no earlier test has used. So the flows, counters, drains and health states of earlier
-     * tests do not affect the new proxy. Closing the returned object closes the whole site.
+     * Reloads the running node with a new proxy {@code web}, so that tests can share the node. The proxy and its
+     * servers use fresh ports, so that state left by earlier tests does not affect them.
+     *
+     * <p>Closing the returned object shuts down the whole test network.
      */
     ControlSite withNewService(int servers, String proxy, String settings) {
         ControlSite next = new ControlSite(site, weir, 100 * ++services);

@@ -23,7 +23,7 @@ abstract sealed class Conversation implements AutoCloseable {
     private static final int TIMEOUT_MS = 10_000;
     private static final InetAddress ANY = new InetSocketAddress(0).getAddress();
 
-    /** Connects from any address of the host. */
+    /** Opens a TCP connection, and lets the kernel choose the source address. */
     static Conversation tcp(Host from, String to, int port) throws IOException {
         return tcp(from, ANY, to, port, TIMEOUT_MS);
     }
@@ -168,7 +168,9 @@ abstract sealed class Conversation implements AutoCloseable {
             return (InetSocketAddress) channel.getLocalAddress();
         }
 
-        /** Sends the request again if a datagram was lost, and skips answers to earlier requests. */
+        /**
+         * Sends a UDP request and returns its answer. Retries after a timeout, and ignores answers to earlier requests.
+         */
         @Override
         String exchange(String question) throws IOException {
             byte[] buffer = new byte[65_536];

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests IPv6 clients of IPv4 targets, and the reverse, in the {@link Office} network. Each VIP has only targets of the
- * other address family.
+ * Tests connections from IPv6 clients to IPv4 targets, and from IPv4 clients to IPv6 targets. The tests run in the
+ * {@link Office} network.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -147,9 +147,9 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * The router's MTU is lowered only on its routes to the client and to the server. So an oversized packet is
-     * rejected only after the load balancer has translated it. Weir must then translate the ICMP error back to the
-     * sender's address family.
+     * Tests the translation of ICMP errors between IPv4 and IPv6. The router limits the MTU only for packets that come
+     * from the load balancer, which are already translated. Weir must therefore translate the router's ICMP errors back
+     * to the sender's address family.
      */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
@@ -159,8 +159,8 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // The router's MTU is 1400, and an IPv6 header is 20 bytes longer than an IPv4 header. So if the router
-                // carries IPv6, the IPv4 end sees a path MTU of 1380. If it carries IPv4, the IPv6 end sees 1420.
+                // Expect a path MTU of 1380 at the IPv4 end, and 1420 at the IPv6 end. The router's MTU of 1400 applies
+                // after translation, which makes an IPv4 packet 20 bytes longer and an IPv6 packet 20 bytes shorter.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(
@@ -188,12 +188,14 @@ abstract class CrossFamilyCases {
         }
     }
 
-    /** Sweeps the datagram size across the MTUs of 1,280 and 1,500 bytes, for both families and both directions. */
+    /**
+     * Tries every datagram size around the MTUs of 1,280 and 1,500 bytes, over IPv4 and IPv6 and in both directions.
+     */
     @Test
     void no_datagram_is_lost_whether_the_sender_or_weir_fragments_it() throws IOException {
         for (String vip : Office.VIP.both()) {
             try (Datagrams udp = office.client.withoutDontFragment(() -> Datagrams.open(office.client, vip, TO_FAR))) {
-                udp.exchange(5000); // a fragmented datagram can open a flow
+                udp.exchange(5000); // checks that a flow's first datagram may be fragmented
                 for (int bytes = 1190; bytes <= 1490; bytes++) {
                     udp.exchange(bytes);
                 }
@@ -204,7 +206,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_closed_port_of_the_target_refuses_tcp_and_udp_clients() {
+    void tcp_and_udp_clients_get_an_error_if_the_target_port_is_closed() {
         for (String vip : Office.VIP.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.client, vip, TO_CLOSED))
                     .isInstanceOf(ConnectException.class);

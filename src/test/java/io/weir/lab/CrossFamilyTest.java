@@ -12,9 +12,11 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@link CrossFamilyCases}, which transfer a gigabyte in each direction unless the property {@code weir.megabytes}
- * sets another amount. This class also runs {@link FragmentationCases}, so that one VM boot is enough to run both
- * suites on another kernel.
+ * Runs {@link CrossFamilyCases} and {@link FragmentationCases}. They share this class so that testing another kernel
+ * needs only one VM boot.
+ *
+ * <p>The property {@code weir.megabytes} sets the size of the bulk transfers. The default is a gigabyte in each
+ * direction.
  */
 @LabTest
 @Tag("slow")

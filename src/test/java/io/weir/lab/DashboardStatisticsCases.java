@@ -79,7 +79,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void totals_count_a_shared_target_once_and_do_not_change_during_a_search() {
+    void dashboard_totals_count_a_shared_target_once_and_ignore_the_search_filter() {
         count("web", "10.0.0.1:80", 1);
         count("web", "10.0.0.2:80", 2);
         count("web", "10.0.0.3:80", 4);
@@ -104,7 +104,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void the_first_screen_shows_the_peers_the_revision_and_the_source_of_discovered_targets() {
+    void the_dashboard_shows_peers_the_config_revision_and_where_targets_were_discovered() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
         rig.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(ConfigFile.parse(SHARED.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));

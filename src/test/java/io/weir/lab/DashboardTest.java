@@ -153,7 +153,7 @@ class DashboardTest {
     }
 
     @Test
-    void the_first_screen_shows_problems_and_seven_targets_without_scrolling() {
+    void the_dashboard_shows_problems_and_seven_targets_without_scrolling() {
         page.restart(new Rig(Rig.OPEN, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 443 :protocols [:tcp]}
                             :default-target ["10.0.0.1:8080" "10.0.0.2:8080" "10.0.0.3:8080"]}
@@ -204,7 +204,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_failing_target_in_two_routes_counts_as_one_problem() {
+    void a_failing_target_counts_as_one_problem_even_if_two_routes_use_it() {
         Group shared =
                 page.rig().operations.status().proxies().getFirst().proxy().defaultGroup();
         page.rig().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
@@ -233,7 +233,7 @@ class DashboardTest {
 
     @Test
     void the_api_key_is_kept_only_in_session_storage() throws Exception {
-        // Also checks that a read-only key hides the buttons.
+        // This test also checks that the dashboard hides its action buttons if the API key is read-only.
         page.restart(new Rig(withKeys()));
         browser.go(page.rig().admin.url() + "/");
         browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
@@ -313,7 +313,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_cluster_event_shows_the_node_name_and_the_detail() {
+    void the_dashboard_lists_a_cluster_event_with_its_node_name_and_description() {
         page.open();
         page.rig()
                 .engine

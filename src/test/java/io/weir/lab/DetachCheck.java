@@ -9,10 +9,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Checks that {@code weir detach} cleans up after a node that has forwarded traffic: no program, map, pin, qdisc,
- * changed sysctl or runtime file may remain. Create this object before the node's first start. Call {@link #stop} or
- * {@link #kill}, then {@link #assertDetachLeavesNothing}. These calls end the node, so make them in a class's last
- * test.
+ * Checks that {@code weir detach} leaves no BPF program, map, pin, qdisc, changed sysctl or runtime file behind.
+ *
+ * <p>Create this object before the node first starts. In the last test of the class, end the node with {@link #stop} or
+ * {@link #kill}, and then call {@link #assertDetachLeavesNothing}.
  */
 final class DetachCheck {
 
@@ -27,7 +27,8 @@ final class DetachCheck {
     private long changedLines;
 
     /**
-     * Turns IP forwarding off, so that Weir has to turn it on, and records the state of the host.
+     * Turns IP forwarding off, and then records the host's initial state. Weir will turn forwarding on, so the test can
+     * check that detaching restores the setting.
      *
      * @param device the client-facing interface
      */
@@ -39,7 +40,10 @@ final class DetachCheck {
         this.before = Traces.of(host);
     }
 
-    /** The EDN of a proxy with a loopback target. It makes Weir change a sysctl that detach must restore. */
+    /**
+     * Returns the configuration of a proxy with a loopback target. Weir changes a sysctl for such a target, so the test
+     * can check that {@code weir detach} restores the sysctl.
+     */
     String loopbackProxy() {
         return """
                 {:name "local" :listen {:interfaces ["%s"] :address "%s" :port 82} :default-target "127.0.0.1:82"}

@@ -105,7 +105,7 @@ abstract class DiagnosisCases extends ExplainCases {
         site.switchTo(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));
     }
 
-    /** The failures also appear in the output of {@code weir connections --failed}. */
+    /** Also checks that {@code weir connections --failed} lists the failed connections. */
     @Test
     @Order(8)
     void each_kind_of_connection_failure_is_counted_and_logged() throws IOException {
@@ -200,7 +200,7 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(9)
-    void all_failed_connections_of_a_flood_are_counted_but_their_logging_is_rate_limited() {
+    void during_a_flood_every_failed_connection_is_counted_but_logging_is_rate_limited() {
         int clients = 3000;
         long began = System.nanoTime();
         flood(clients);
@@ -223,13 +223,13 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(11)
-    void sni_and_proxy_protocol_proxies_are_reported_as_failing_until_their_target_answers() throws IOException {
+    void a_proxy_using_SNI_or_the_PROXY_protocol_is_reported_as_failing_until_its_target_answers() throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
         byte[] hello = Visit.hello("a.test", 0);
         Await.until("both proxies are reported", () -> {
-            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // Weir itself accepts this connection
+            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // Weir completes the handshake itself
                 visit.send(hello);
                 fail(Site.CLIENT_V4, 102);
             } catch (IOException failed) {
@@ -274,7 +274,7 @@ abstract class DiagnosisCases extends ExplainCases {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
     }
 
-    /** Sends one datagram from each of the given number of client ports. */
+    /** Sends {@code ports} datagrams, each from a different client port. */
     private void flood(int ports) {
         site.client().in(() -> {
             for (int port = 2000; port < 2000 + ports; port++) {

@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // NATIVE runs first, when there is no node to query yet
+        if (next != XdpMode.NATIVE) { // skip in the first mode (NATIVE): Weir is not running yet
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
@@ -168,7 +168,10 @@ abstract class DirectReturnCases {
         }
     }
 
-    /** Restores the MTU and clears the learned path MTUs, so that discovery is tested again in the next XDP mode. */
+    /**
+     * Restores the router's MTU and clears the cached path MTUs. The run in the next XDP mode must then repeat path MTU
+     * discovery.
+     */
     @AfterParameterizedClassInvocation
     void restoreMtu() {
         office.router.run("ip link set far mtu 1500");
@@ -233,7 +236,10 @@ abstract class DirectReturnCases {
         }
     }
 
-    /** The hint needs a second connection with a short timeout, so a check on a busy host may fail without a hint. */
+    /**
+     * Waits until the proxy's health status contains the given diagnostic hint. Polling is needed because the hint
+     * comes from an extra test connection, which can time out on a busy host.
+     */
     private void awaitHint(String proxy, String hint) {
         Await.until(proxy + " reports: " + hint, () -> health().get(proxy).contains(hint));
     }
@@ -246,8 +252,8 @@ abstract class DirectReturnCases {
     }
 
     /**
-     * Returns the health of each proxy's first target, by proxy name. Each value starts with the status, such as
-     * "unknown". The target's whole JSON object follows.
+     * Maps each proxy's name to the health of its first target. A value consists of the status (such as "unknown")
+     * followed by the target's JSON.
      */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();

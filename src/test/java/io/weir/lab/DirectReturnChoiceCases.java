@@ -25,7 +25,10 @@ abstract class DirectReturnChoiceCases {
     private static final int PERSISTENT = 9000;
     private static final String API = ":admin-api {:enabled true} ";
 
-    /** A format string. Its arguments are the addresses of the two servers, "near" and "neighbour". */
+    /**
+     * The template for the proxy configuration. %1$s is the address of the server "near", and %2$s is the address of
+     * the server "neighbour".
+     */
     private static final String PROXIES = """
             {:name "range" :mode :dsr :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
              :default-target [{:ip "%1$s" :weight 50} {:ip "%2$s" :weight 50}]
@@ -46,8 +49,8 @@ abstract class DirectReturnChoiceCases {
     void prepareServers() {
         office.switchTo(XdpMode.NATIVE, API);
         office.client.usePorts(10_000, 10_000);
-        // All tests share one Weir process, which keeps state such as connection counts for each server address. Give
-        // each server a second address, so that each test can use different addresses and does not affect the others.
+        // Give each server a second address, so that each test can use its own addresses. The tests share one Weir
+        // process, and would otherwise affect each other's connection counts.
         office.near.address("eth0", "192.0.2.22/24");
         office.neighbour.address("eth0", "192.0.2.12/24");
         for (Host server : List.of(office.near, office.neighbour)) {
@@ -62,7 +65,7 @@ abstract class DirectReturnChoiceCases {
     }
 
     @Test
-    void listener_and_pool_options_work_in_direct_return_as_they_do_in_nat() throws IOException {
+    void direct_server_return_supports_port_ranges_source_routes_persistence_and_rate_limits() throws IOException {
         configure("192.0.2.22", "192.0.2.12", ":rate-limits {:per-source {:requests-per-sec 1 :burst 60}}");
 
         assertThat(servers(open(office.client, IN_RANGE, 30))).containsOnly("near", "neighbour");
@@ -79,7 +82,7 @@ abstract class DirectReturnChoiceCases {
         Await.until("datagrams are limited", () -> office.weir.verdict("source_limited") > 0);
     }
 
-    /** Both the least-connections algorithm and drains depend on the counts. */
+    /** The least-connections algorithm and draining both need the number of open connections of each target. */
     @Test
     void open_connections_are_counted_in_direct_server_return() throws IOException {
         configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");

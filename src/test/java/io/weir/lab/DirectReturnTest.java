@@ -50,7 +50,10 @@ class DirectReturnTest {
         }
     }
 
-    /** Tests rebalancing in all forwarding modes. It runs here because this network also supports direct return. */
+    /**
+     * Tests rebalancing in all forwarding modes. These tests are nested in this class because they need a network that
+     * supports direct server return.
+     */
     @Nested
     @Order(3)
     class Rebalancing extends RebalanceCases {

@@ -113,7 +113,7 @@ abstract class DiscoveryCases {
                 .anyMatch(line -> line.contains("no targets can be read from typo.json"));
         assertThatThrownBy(() -> control.console().put("proxies/web/targets", "{\"file\": \"" + file + "\"}"))
                 .hasMessageContaining("only the configuration file may name the file");
-        control.weir().reconfigure(node.config(control.targets(100))); // clears the alert reload_failed
+        control.weir().reconfigure(node.config(control.targets(100))); // a valid reload clears the alert
     }
 
     private static void replace(Path file, String text) throws IOException {

@@ -25,11 +25,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that constant target changes break no connection and leak nothing. Each second, 50 of 1,000 health-checked
- * targets are replaced with new addresses. The property {@code weir.churnSeconds} sets the duration (default: 300).
+ * targets are replaced. The property {@code weir.churnSeconds} sets the duration (default: 300).
  *
- * <p>Weir keeps a removed target's index and metrics for a minute, so heap usage and the number of metrics grow at
- * first. The test therefore compares two samples that are taken after a warm-up. If the run is too short to take both
- * samples, the test skips this comparison, but still checks the number of targets.
+ * <p>The leak check watches heap usage and the number of metrics. It starts after a warm-up, because Weir frees a
+ * removed target only after a minute. Short runs skip the leak check, but still check the number of targets.
  */
 @LabTest
 @Tag("slow")
@@ -41,14 +40,14 @@ class DiscoveryChurnTest {
     private static final int SAMPLE_SECONDS = 15;
 
     /**
-     * The warm-up time, during which samples are not compared. Weir frees a removed target after a minute, so memory
-     * use grows for the first minute. The second minute is a safety margin.
+     * The warm-up time before the leak check starts. Memory use grows for the first minute, because Weir keeps removed
+     * targets that long. The second minute is a safety margin.
      */
     private static final int LEVEL_SECONDS = 120;
 
     /**
-     * The factor by which heap usage and the number of metrics may grow. Both vary with the number of removed targets
-     * that are not freed yet. If Weir never freed targets, both would more than double.
+     * Heap usage and the number of metrics may grow by this factor before the test reports a leak. Some variation is
+     * normal, because Weir frees removed targets with a delay. If targets leaked, the factor would exceed 2.
      */
     private static final double TOLERANCE = 1.1;
 

@@ -12,7 +12,10 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
         weights = List.copyOf(weights);
     }
 
-    /** Pairs the answer counts with the weights of web1, web2 and so on. Fails if any other server answered. */
+    /**
+     * Creates a distribution from the number of answers per server. The weights belong to the servers web1, web2 and so
+     * on. Fails if any other server answered.
+     */
     static Distribution of(Map<String, Integer> answers, Integer... weights) {
         List<Integer> counts = java.util.stream.IntStream.rangeClosed(1, weights.length)
                 .mapToObj(number -> answers.getOrDefault(Site.name(number), 0))

@@ -24,7 +24,7 @@ public final class Dnsmasq {
                 "--bind-interfaces");
     }
 
-    /** Starts dnsmasq with extra command-line options. Without any, it has no records and listens on all addresses. */
+    /** Starts dnsmasq with the given extra options. By default, it has no records and listens on all addresses. */
     public static Program start(Host host, String... options) {
         Stream<String> common = Stream.of(
                 "dnsmasq",

@@ -50,8 +50,8 @@ class DoctorLabTest {
                             .findValuesAsText("status")
                             .contains("unhealthy"));
 
-            // "weir doctor" contacts the seeds, which are the peers through which a node joins the cluster. This test
-            // has only one node, so use that node's own address as the seed.
+            // Give "weir doctor" a cluster seed (a peer address) to contact. This test has only one node, so use that
+            // node's own address.
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();
@@ -111,7 +111,7 @@ class DoctorLabTest {
         }
     }
 
-    /** Runs only the cluster checks of {@code weir doctor}. The whole command would also load the BPF programs. */
+    /** Runs only the cluster checks of {@code weir doctor}, which avoids loading the BPF programs. */
     private static List<Finding> checkPeers(Host host, String configuration) {
         Desired desired = ConfigFile.parse(configuration, "asked.edn");
         return host.in(() -> {

@@ -72,14 +72,14 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_source_address_that_this_host_lacks_is_not_tested() {
+    void doctor_skips_a_nat_source_address_that_is_not_assigned_to_this_host() {
         reject("ip saddr 10.0.0.253");
         run(proxy("web", ":port 80", "10.0.0.253"), "");
         assertThat(alarms()).isEmpty();
     }
 
     @Test
-    void if_two_proxies_share_a_backend_both_source_addresses_are_tested() {
+    void doctor_tests_a_shared_backend_from_the_nat_source_address_of_each_proxy() {
         reject("ip saddr " + SOURCE);
         run(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
         assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED);
@@ -98,8 +98,8 @@ class DoctorSourceAddressTest {
         reject("ip saddr " + SOURCE + " tcp dport 80");
         assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of web", BLOCKED);
 
-        // The backend listens on none of these ports. That must raise no alarm, because a server such as passive FTP
-        // opens a port of its range only on demand.
+        // The backend does not listen on ports 10000-10100. "weir doctor" must not warn about closed ports in a range,
+        // because some servers (such as passive FTP) open ports only on demand.
         run(proxy.formatted(SOURCE, "[\"10000-10100\"]"), "");
         assertThat(alarms()).isEmpty();
     }
@@ -135,7 +135,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_source_address_is_not_tested_until_the_address_hook_has_succeeded() {
+    void doctor_skips_a_nat_source_address_until_the_address_hook_has_routed_it_to_this_host() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         run(
@@ -148,12 +148,14 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
-    /** A runtime file records which addresses are currently routed to this host. */
+    /**
+     * {@code weir doctor} reads {@link RuntimeFile#ROUTED} to learn which NAT source addresses are routed to this host.
+     */
     @Test
     void doctor_skips_a_source_address_if_the_routed_addresses_file_is_missing_or_invalid() throws IOException {
         reject("ip saddr " + SOURCE);
-        // A node with an :address-hook would overwrite the file of routed addresses, which this test writes itself.
-        // So the node runs without a hook, and only the doctor's copy of the configuration has one.
+        // Configure the :address-hook only for "weir doctor", not for the running node. Otherwise the node would
+        // overwrite RuntimeFile.ROUTED, which this test writes itself.
         String proxy = proxy("web", ":port 80", SOURCE);
         run(proxy, "");
         desired = ConfigFile.parse(

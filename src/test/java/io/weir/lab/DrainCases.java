@@ -78,7 +78,7 @@ abstract class DrainCases {
     }
 
     @Test
-    void draining_a_target_of_a_per_datagram_proxy_does_not_wait_for_the_udp_timeout() throws Exception {
+    void with_per_datagram_balancing_a_drain_does_not_wait_for_the_udp_timeout() throws Exception {
         ControlSite control = shared.withNewService(
                 2, ":per-datagram true :algorithm :round-robin :udp-timeout-sec 600", ":drain-check-interval-ms 100");
         Console console = control.console();
@@ -109,7 +109,7 @@ abstract class DrainCases {
         return own;
     }
 
-    /** If the timeout expires first, the command fails. */
+    /** Also checks that {@code weir drain --wait} fails if a connection is still open when the timeout expires. */
     @Test
     void the_wait_option_makes_the_drain_command_block_until_the_last_connection_ends() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");

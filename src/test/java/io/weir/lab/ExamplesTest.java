@@ -99,7 +99,10 @@ class ExamplesTest {
         return site.serverV4(1);
     }
 
-    /** Opens a connection through a separate proxy, so that ending it does not change the counters of other tests. */
+    /**
+     * Opens a connection through a dedicated proxy, so that the connection does not affect the counters that other
+     * tests check.
+     */
     private static Conversation open() {
         try {
             Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, 82);
@@ -146,7 +149,7 @@ class ExamplesTest {
         Await.until("both servers have answered", () -> answers(20).containsAll(List.of("web1", "web2")));
     }
 
-    /** The example changes proxies, routes, weights and interfaces. */
+    /** Runs {@link ProxiesExample}, which changes proxies, routes, weights and interfaces. */
     @Test
     @Order(1)
     void the_configuration_can_be_changed_at_run_time() throws Exception {

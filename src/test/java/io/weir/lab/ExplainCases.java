@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@code weir explain}, with the configuration of {@link DiagnosisCases}. The {@code @Order} numbers form one
- * sequence with those of {@code DiagnosisCases} and {@link TraceCases}.
+ * Tests {@code weir explain}. These tests run together with those of {@link DiagnosisCases} and {@link TraceCases}. The
+ * three classes share one configuration and one sequence of {@code @Order} numbers.
  */
 abstract class ExplainCases extends TraceCases {
 
@@ -75,8 +75,8 @@ abstract class ExplainCases extends TraceCases {
     }
 
     /**
-     * Two listeners share a target. If a client connected to both from the same port, the target's replies on the two
-     * connections would be indistinguishable.
+     * A client cannot use the same source port to reach one target through two listeners. The target would see the same
+     * 5-tuple for both connections.
      */
     @Test
     @Order(4)

@@ -31,7 +31,9 @@ class FaultTest {
 
     private static final int ROOM = 1000;
 
-    /** Half-open and closed connections expire soon, so that the flow table empties between tests. */
+    /**
+     * Settings with short timeouts for half-open and closed connections, so that the flow table empties between tests.
+     */
     private static final Settings SETTINGS = Settings.DEFAULT
             .withMaxConnections(ROOM)
             .withTimeouts(new Settings.Timeouts(
@@ -57,15 +59,17 @@ class FaultTest {
         site.switchTo(mode, () -> weir.reconfigure(weir.text(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
-    /** The kernel reports a failed XDP redirect only through a tracepoint, which Weir uses to count the lost frames. */
+    /**
+     * Also checks that Weir counts the lost frames. Weir learns of failed XDP redirects only from a kernel tracepoint.
+     */
     @Test
     @Order(1)
     void forwarding_falls_back_to_tc_when_a_NIC_refuses_redirected_frames() throws Exception {
         try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String server = conversation.ask();
             assertThat(weir.verdict("redirect_lost")).isZero();
-            // Make XDP redirects to the server fail. Without GRO, the server's end of the veth pair has no queue for
-            // redirected frames.
+            // Turn off GRO on the server's veth, so that XDP redirects to the server fail. Without GRO, the veth has no
+            // receive queue for redirected frames.
             site.serverHost(1).run("ethtool -K eth0 gro off");
             for (int question = 0; question < 100; question++) {
                 assertThat(conversation.ask()).isEqualTo(server);

@@ -32,9 +32,8 @@ final class FloodedSite {
     private static final int NEWCOMERS = 32;
 
     /**
-     * The maximum number of requests that may wait for an answer at once. More requests would keep the test servers'
-     * virtual threads constantly busy. The virtual thread of a new connection might then not run before its client
-     * times out.
+     * The maximum number of outstanding requests. A higher limit would overload the test servers' virtual thread
+     * scheduler, and new connections could time out.
      */
     private static final int MAX_PENDING_REQUESTS = 16;
 
@@ -129,8 +128,8 @@ final class FloodedSite {
     }
 
     /**
-     * Adds a separate host and link for the flood. On the clients' link, the flood would fill the queue, and client
-     * packets would be lost before they reach Weir.
+     * Adds a host that sends the SYN flood over its own link. If the flood shared the clients' link, it would fill the
+     * queue there, and client packets would be lost before they reach Weir.
      */
     static Host flooder(Site site) {
         Host flooder = site.lab().host("flooder");

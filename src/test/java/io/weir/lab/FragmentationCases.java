@@ -17,9 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests how full NAT handles IPv4 packets that exceed the MTU and have no Don't Fragment (DF) flag. The test adds a
- * host to the {@link Office} network, on a link to the load balancer with an MTU of 1,400. The new host is a target of
- * one proxy, and a client of another proxy.
+ * Tests how full NAT fragments oversized IPv4 packets that have no Don't Fragment (DF) flag.
+ *
+ * <p>The tests add a host to the {@link Office} network. The link between this host and the load balancer has an MTU of
+ * 1,400. The host acts as both a target and a client.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -66,7 +67,7 @@ abstract class FragmentationCases {
         narrow = office.lab.host("narrow");
         office.behind(office.balancer, GATEWAY, narrow, NARROW).mtu(1400);
         narrow.usePorts(office.client.firstPort(), 10_000);
-        // Advertise the MSS of a 1,500-byte MTU. Otherwise the other end would send no segment that needs fragmenting.
+        // Advertise an MSS that is too large for this link, so that TCP peers send segments that need fragmenting.
         narrow.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
                 .formatted(GATEWAY.v4(), GATEWAY.v6()));
         narrow.run("ip route add %s dev eth0 advmss 1460; ip route add %s dev eth0 advmss 1440"
@@ -107,7 +108,7 @@ abstract class FragmentationCases {
 
     @ParameterizedTest
     @EnumSource
-    void fragmenting_tcp_segments_without_df_does_not_lower_the_path_mtu(Direction direction) throws Exception {
+    void the_senders_path_mtu_stays_unchanged_when_weir_fragments_tcp_segments(Direction direction) throws Exception {
         Host client = client(direction);
         long fragmented = office.weir.verdict("fragmented");
         try (Visit visit = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, direction.bulkPort()))) {

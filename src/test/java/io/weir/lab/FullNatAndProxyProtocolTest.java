@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs several groups of tests on one node, in each attach mode (XDP or TC). The full NAT tests run first, because they
- * must pass while IP forwarding is off. Once a plain NAT listener has been configured, IP forwarding stays on.
+ * Runs several groups of tests on one node, in each attach mode (XDP or TC). The full NAT tests must run first, because
+ * they need IP forwarding to be off. Later tests use plain NAT, which turns IP forwarding on and leaves it on.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.TestInstance;
 abstract class FullNatCases {
 
     /**
-     * Several test classes reconfigure the same running node. Each of their configurations must include these settings,
-     * because a reload cannot turn off the metrics or the admin API.
+     * Settings that enable the metrics and the admin API. Every test that reloads the shared node must include them,
+     * because a reload cannot turn these features off.
      */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
@@ -85,7 +85,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_host_address_unless_a_source_address_is_configured() throws IOException {
+    void a_target_behind_a_router_sees_the_load_balancers_host_address_as_the_default_source() throws IOException {
         assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }
@@ -93,7 +93,7 @@ abstract class FullNatCases {
     @Test
     void a_container_sees_its_gateway_as_the_source_address() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
-        // In contrast, a server that runs directly on the load balancer's host sees the client's address.
+        // A server that runs directly on the load balancer's host, outside any container, sees the client's address.
         assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
     }
 
@@ -143,7 +143,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void the_connection_list_maps_a_translated_source_to_its_client() throws IOException {
+    void the_connection_list_shows_the_client_for_each_nat_source_address_and_port() throws IOException {
         try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
             String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
             assertThat(office.weir.ask("connections", "--limit", "100000"))

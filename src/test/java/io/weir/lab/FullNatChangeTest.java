@@ -53,8 +53,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void full_nat_works_together_with_other_features() throws IOException {
-        // The features are port ranges, source routes, draining and rate limits.
+    void full_nat_supports_port_ranges_source_routes_draining_and_rate_limits() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.run("""
@@ -168,7 +167,7 @@ class FullNatChangeTest {
             }
         }
 
-        /** Uses a client host of its own, so that no other test affects the host's counter of TCP timeouts. */
+        /** This test checks the client's TCP timeout counter, so it uses a client host that no other test uses. */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
@@ -257,7 +256,7 @@ class FullNatChangeTest {
         }
     }
 
-    /** Opens flows from successive client ports until one gets no answer because no source port is left. */
+    /** Exhausts the NAT source ports, by opening UDP flows until a flow gets no answer. */
     private static void fillPorts(Office office, int most) {
         int served = office.client.in(() -> {
             for (int i = 0; i < most; i++) {

@@ -32,8 +32,8 @@ abstract class HealthCases {
     /** Also checks that the server regains its weight in steps after it is restarted. */
     @Test
     void a_killed_server_gets_no_connections_once_its_health_checks_fail() {
-        // A recovering server regains its weight in steps, and the test must observe each step. Make each step last
-        // 3 seconds, so that a stall on a busy machine cannot hide one.
+        // Lengthen each step of the server's weight ramp-up to 3 seconds, so that the test observes every step even on
+        // a busy machine.
         ControlSite control =
                 shared.withNewService(2, "", settings("").replace(":recovery-step-sec 1", ":recovery-step-sec 3"));
         Console console = control.console();
@@ -115,7 +115,7 @@ abstract class HealthCases {
         Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
     }
 
-    /** Also checks that the node stops reporting the problem once a connection succeeds. */
+    /** Also checks that the "connections_fail" alert ends as soon as a connection succeeds. */
     @Test
     void a_problem_is_reported_if_a_healthy_server_has_no_route_to_the_clients() {
         ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");

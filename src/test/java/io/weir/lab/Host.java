@@ -130,7 +130,7 @@ public final class Host {
         return ShortCommand.run(path(namespace), "", words);
     }
 
-    /** Runs commands of {@code ip}, such as "link set eth0 up", in one process. Each must succeed. */
+    /** Runs several {@code ip} commands, such as "link set eth0 up", with {@code ip -batch}. Each must succeed. */
     public String ip(String... commands) {
         return ShortCommand.run(path(namespace), String.join("\n", commands) + "\n", "ip", "-batch", "-");
     }
@@ -140,7 +140,10 @@ public final class Host {
         Namespaces.sysctl(path(namespace), settings);
     }
 
-    /** Runs a weir command line in the namespace, but inside the test's JVM. See {@link DirectCommands#commandLine}. */
+    /**
+     * Runs a weir command in this host's network namespace, without starting a new JVM. See {@link
+     * DirectCommands#commandLine}.
+     */
     Program.End weir(String... arguments) {
         DirectCommands.Result result = DirectCommands.commandLine(path(namespace), arguments);
         return new Program.End(
@@ -155,7 +158,10 @@ public final class Host {
                 Program.of(role + ": weir " + arguments[0], DirectCommands.start(path(namespace), arguments)));
     }
 
-    /** Makes the host's clients use these ports, so that their connections match no flow of an earlier test. */
+    /**
+     * Sets the host's ephemeral port range. Tests use separate ranges, so that new connections do not match flows left
+     * by earlier tests.
+     */
     void usePorts(int first, int count) {
         sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
     }
@@ -218,7 +224,7 @@ public final class Host {
         throw new IllegalArgumentException("there is no counter " + name);
     }
 
-    /** The lines of these files of the host's /proc/net. */
+    /** Reads the named files from the host's /proc/net, and returns all their lines. */
     private List<String> netFiles(String... names) {
         try {
             return NetworkNamespace.run(path(namespace), () -> {
@@ -244,7 +250,10 @@ public final class Host {
         command("ip", "-6", "route", "flush", "cache");
     }
 
-    /** Runs {@code opening}. The sockets that it opens or later accepts never set the IPv4 Don't Fragment flag. */
+    /**
+     * Runs a task with IPv4 path MTU discovery disabled. Sockets that the task creates never set the Don't Fragment
+     * flag. Connections accepted on those sockets inherit this setting.
+     */
     <T> T withoutDontFragment(Callable<T> opening) {
         sysctl("net.ipv4.ip_no_pmtu_disc=1");
         try {

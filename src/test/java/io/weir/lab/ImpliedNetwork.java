@@ -45,9 +45,9 @@ final class ImpliedNetwork {
     final Set<IpAddress> nameServers = new LinkedHashSet<>();
     /** The IPv4 address of each host name. Names under {@code .invalid} have none. */
     final Map<String, IpAddress> hosts = new LinkedHashMap<>();
-    /** Maps each server port and health check port to the health checks that it must answer. */
+    /** Maps each listening socket of the mock servers to the health checks that the socket must answer. */
     final Map<Place, List<HealthCheck>> sockets = new LinkedHashMap<>();
-    /** One client address from each prefix that an access rule names. */
+    /** The addresses of the test clients. There is one address for each IP prefix in the access rules. */
     final Set<IpAddress> clients = new LinkedHashSet<>();
 
     final Set<String> serverNames = new LinkedHashSet<>();
@@ -235,14 +235,17 @@ final class ImpliedNetwork {
                 + ":" + place.port();
     }
 
-    /** The sockets that close when a server goes down. */
+    /** Returns a server's service and health check sockets. Closing them simulates a failure of the server. */
     Stream<Place> socketsOf(String server) {
         return sockets.keySet().stream()
                 .filter(place -> name(place).equals(server))
                 .flatMap(place -> Stream.concat(Stream.of(place), checkPorts.getOrDefault(place, Set.of()).stream()));
     }
 
-    /** Whether two servers are both primaries or both backups of one pool, so that a hash may choose either. */
+    /**
+     * Whether two servers are in the same pool and have the same role (primary or backup). Hash-based balancing may
+     * then choose either server.
+     */
     boolean areInterchangeable(String server, String other) {
         return equals.stream()
                 .anyMatch(pool -> pool.stream().map(this::name).toList().containsAll(List.of(server, other)));

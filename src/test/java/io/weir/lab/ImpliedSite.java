@@ -34,10 +34,7 @@ final class ImpliedSite implements AutoCloseable {
 
     static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
     static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
-    /**
-     * Client addresses. There are enough of them that every server gets a client when the load balancer hashes source
-     * addresses.
-     */
+    /** A set of client addresses that is large enough for source address hashing to reach every server. */
     static final List<IpAddress> CROWD = IntStream.range(100, 196)
             .mapToObj(last -> IpAddress.parse("198.18.0." + last))
             .toList();
@@ -88,7 +85,11 @@ final class ImpliedSite implements AutoCloseable {
         serveNames();
     }
 
-    /** Configures one end of a link. {@code own} is its host number, 1 or 2. The other end is its default gateway. */
+    /**
+     * Configures a host's end of a link, and makes the other end the host's default gateway.
+     *
+     * @param own the last number of the host's IP addresses: 1 or 2
+     */
     private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
         batch(
                 host,
@@ -144,7 +145,8 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     Program startOriginal(Path file, Dialect dialect) throws IOException {
-        // A transparent proxy needs this rule to receive server replies that are addressed to its clients.
+        // Deliver all packets from the servers locally. A transparent proxy needs this, because the servers address
+        // their replies to the clients.
         balancer.run("""
                 ip rule add iif servers table 100; ip route add local default dev lo table 100
                 ip -6 rule add iif servers table 100; ip -6 route add local default dev lo table 100""");
@@ -152,8 +154,10 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     /**
-     * Starts Weir. {@code configuration} is called with the settings that the test network needs, and must return the
-     * text of a configuration file that includes them.
+     * Starts Weir on the balancer host.
+     *
+     * @param configuration a function that builds the text of the configuration file. It receives the settings that the
+     *     file must include
      */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");
@@ -161,7 +165,7 @@ final class ImpliedSite implements AutoCloseable {
         return start(weir.words("run", "-c", lab.file("weir.edn").toString()));
     }
 
-    /** The lines of {@code ss} for the sockets on which a program listens. */
+    /** Returns the lines of {@code ss} output that show the program's listening sockets. */
     List<String> listeningSockets(Program program) {
         return balancer.run("ss -Hlntup")
                 .lines()

@@ -26,15 +26,17 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * Runs a configuration file with HAProxy or nginx, and its imported version with Weir, in two identical networks.
- * Compares which servers each kind of client reaches, and which client address the servers see. The comparison runs
- * first with all servers up, and then with one server of each port down.
+ * Checks that Weir behaves like HAProxy or nginx after importing their configuration file. Weir and the original
+ * program run in two identical networks.
+ *
+ * <p>The check compares which servers the clients reach, and which client addresses the servers see. It runs once with
+ * all servers up, and again after stopping one server per listener port.
  */
 final class ImportComparison {
 
     /**
-     * How many times a test request is sent before a differing answer is reported. A single attempt may differ by
-     * chance, because connections that are still closing can affect the choice of server.
+     * The number of attempts before a mismatch between Weir and HAProxy or nginx is reported. One mismatch can be
+     * accidental, because connections that are still closing affect the choice of server.
      */
     private static final int ATTEMPTS = 3;
 
@@ -78,7 +80,10 @@ final class ImportComparison {
     private final Desired desired;
     private final ImpliedNetwork network;
     private final Set<String> down = new LinkedHashSet<>();
-    /** The answers that HAProxy or nginx gave in the current phase, by port. */
+    /**
+     * Maps each listener port to the answers received through HAProxy or nginx. It is cleared before each round of
+     * requests.
+     */
     private final Map<Integer, Set<String>> answered = new TreeMap<>();
 
     /** The ports on which HAProxy or nginx keeps sending some clients to a server that is down. */
@@ -156,8 +161,8 @@ final class ImportComparison {
     }
 
     private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
-        // Wait until the health checks have run. Before that, a wrongly imported check has no visible effect. The sleep
-        // is fixed because HAProxy and nginx offer no condition to wait for.
+        // Give the health checks time to run, so that a wrongly imported check affects the results. Use a fixed sleep,
+        // because HAProxy and nginx do not signal when their checks have run.
         Thread.sleep(network.detectionTime());
         answered.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
@@ -192,7 +197,9 @@ final class ImportComparison {
                 .toList();
     }
 
-    /** Fails if HAProxy or nginx served no client on some port, because the comparison would then prove nothing. */
+    /**
+     * Requires that HAProxy or nginx served at least one client on each port. Otherwise the comparison proves nothing.
+     */
     private void requireServed() throws NotComparedException {
         for (var proxy : desired.proxies()) {
             int port = proxy.listen().ports().getFirst().first();
@@ -266,9 +273,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether the test generated this server name by adding "b.a." to a configured name, as in "b.a.example.com". Weir
-     * may route such a name differently from HAProxy or nginx, because in Weir "*.example.com" matches only one extra
-     * label.
+     * Whether this is a generated server name with two extra labels, such as "b.a.example.com". Weir's wildcard
+     * "*.example.com" does not match such a name, so Weir may route it differently from HAProxy or nginx.
      */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);
@@ -284,8 +290,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether Weir and the original program gave equivalent answers. They use different hash functions, so they may
-     * send the same client to different servers of one pool.
+     * Whether the answers through Weir are equivalent to those through HAProxy or nginx. Different servers of one pool
+     * can count as equivalent, because the programs use different hash functions.
      */
     private boolean areAlike(Question question, Set<String> original, Set<String> weir) {
         if (original.equals(weir) || question.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {

@@ -59,8 +59,9 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void weir_selects_the_same_servers_as_the_program_whose_configuration_it_imported(String name) throws Exception {
-        // The servers are compared twice: before and after one server dies.
+    void with_an_imported_configuration_weir_selects_the_same_servers_as_the_original_program(String name)
+            throws Exception {
+        // Each call of answers() checks the server selection twice: before and after one server dies.
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
         answers(file, office -> {
@@ -139,8 +140,8 @@ class ImportLabTest {
     }
 
     /**
-     * Starts a server for both NAT and direct server return. For NAT, its route to the clients leads through the
-     * balancer. For direct server return, it holds the VIP, and routes replies from the VIP around the balancer.
+     * Starts a server that supports both NAT and direct server return. Replies from the server's own address go through
+     * the balancer, as NAT requires. Replies from the VIP, which the server has on lo, bypass the balancer.
      */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""

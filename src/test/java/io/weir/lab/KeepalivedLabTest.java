@@ -96,7 +96,7 @@ class KeepalivedLabTest {
         assertServes();
     }
 
-    /** The problems are: the VIP is missing, IP forwarding is off, and a reload has failed. */
+    /** The test causes three problems: it removes the VIP, turns IP forwarding off, and makes a reload fail. */
     @Test
     @Order(4)
     void the_node_reports_several_simultaneous_problems() throws IOException {
@@ -135,7 +135,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_unused_address_in_the_local_subnet_is_reported_as_unanswered() {
+    void probing_an_unused_address_in_the_local_subnet_reports_that_no_host_answers() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(
@@ -145,9 +145,10 @@ class KeepalivedLabTest {
     }
 
     /**
-     * Checks that a client can reach two targets through the VIP: one on another host, and one on this host. The UDP
-     * datagram is larger than the route's MTU. So the data path must pass it to the kernel, which fragments and
-     * forwards it.
+     * Checks that a client can reach a remote target over UDP, and a local target over TCP.
+     *
+     * <p>The UDP datagram deliberately exceeds the route's MTU. This forces the data path to hand the datagram to the
+     * kernel for fragmentation and forwarding.
      */
     private static void assertServes() throws IOException {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");

@@ -14,16 +14,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The kernel's ids for a data path's BPF objects: its pinned maps, its pinned links, and all programs that use any of
- * these maps.
+ * The kernel IDs of the data path's BPF objects. These objects are the pinned maps, the pinned links, and every program
+ * that uses one of the maps.
  */
 record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
-     * Collects the ids of the objects pinned under a directory. Opens them directly, as running bpftool for each is
-     * slow.
+     * Collects the IDs of the BPF objects that are pinned under a directory. Avoids running bpftool once per object,
+     * which would be slow.
      */
     static KernelIds under(Path pins) throws IOException {
         KernelIds ids = new KernelIds(new HashSet<>(), new HashSet<>(), new HashSet<>());
@@ -51,7 +51,7 @@ record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
         }
     }
 
-    /** Whether none of the objects exists any more. The kernel frees objects with a short delay. */
+    /** Whether the kernel has freed all of these BPF objects. The kernel frees unused objects after a short delay. */
     boolean areFreed() {
         return noneExists("prog", programs) && noneExists("link", links) && noneExists("map", maps);
     }

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The resources of one test: hosts, links, and directories for files and BPF pins. All their names contain the lab's
- * name. Closing the lab removes them. Creating a lab removes the leftovers of killed test processes.
+ * A test environment that owns simulated hosts, their links, temporary files and BPF pins. Each resource is named after
+ * the lab, and is removed when the lab is closed.
+ *
+ * <p>A new lab also removes any resources that killed test processes have left behind.
  */
 public final class Lab implements AutoCloseable {
 
-    /** A key that is valid for a keyring and for the admin API. */
+    /** A secret key for tests. It is valid both as a cluster key and as an admin API key. */
     static final String KEY = "0123456789abcdef".repeat(4);
 
     private static final String PREFIX = "weirlab";
@@ -40,7 +42,7 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** Removes all labs of this process, with the programs in them. */
+    /** Removes all test networks that this process has created, and kills the programs that run in them. */
     public static void removeAll() {
         Leftovers.remove(Leftovers.ownName(PREFIX));
     }
@@ -98,13 +100,13 @@ public final class Lab implements AutoCloseable {
         }
     }
 
-    /** Registers a resource that is closed before the hosts are removed. */
+    /** Registers a resource for cleanup. The lab closes the resource before removing the hosts. */
     public <T extends AutoCloseable> T closes(T guest) {
         guests.add(guest);
         return guest;
     }
 
-    /** Exempts a registered resource from {@link #rollBack}. */
+    /** Marks a resource so that {@link #rollBack} does not close it. */
     <T extends AutoCloseable> T keeps(T guest) {
         kept.add(guest);
         return guest;

@@ -40,9 +40,8 @@ class LocalClientsTest {
     private static DetachCheck detach;
 
     /**
-     * The source port of the next UDP client. Each client gets a new port. Otherwise two clients with the same port
-     * could reach one target through different listeners. Their flows would collide at the target, so Weir would refuse
-     * the second flow.
+     * The source port for the next UDP client. Ports are never reused, because Weir refuses a second flow from the same
+     * client port to the same target, even through another listener.
      */
     private static int nextUdpPort = 40_000;
 
@@ -51,14 +50,13 @@ class LocalClientsTest {
         office = new Office(XdpMode.NATIVE);
         detach = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", SERVED);
-        // Bind one socket to each address, so that each reply comes from the server's address. With a wildcard UDP
-        // socket, the kernel would choose the reply's source address. For a client on the same host, the kernel would
-        // pick the client's own address.
+        // Bind a separate server socket to each address. A wildcard UDP socket would reply from the wrong address: for
+        // a client on the same host, the kernel picks the client's address as the source.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // Do not configure a loopback target yet. Weir changes sysctls for such a target. The first tests must run
-        // without those changes, because the changes could hide bugs.
+        // Start the node without targets on loopback addresses. Such targets make Weir change sysctls, which could hide
+        // bugs from the first tests.
         node = office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
@@ -102,7 +100,7 @@ class LocalClientsTest {
 
     @Test
     @Order(5)
-    void a_listener_without_an_address_serves_local_clients_on_loopback_and_host_addresses() throws IOException {
+    void a_wildcard_listener_serves_local_clients_on_loopback_and_host_addresses() throws IOException {
         for (At address : List.of(LOOPBACK, Office.BALANCER)) {
             assertServed(address, 80, "far");
             assertServed(address, 83, "far");
@@ -128,7 +126,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void cross_family_connections_to_a_local_target_need_no_configured_source_address() throws IOException {
+    void ipv4_ipv6_translation_to_a_local_target_needs_no_configured_source_address() throws IOException {
         office.weir.reload(office.configuration(crossingToThisHost(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -202,7 +200,7 @@ class LocalClientsTest {
         }
     }
 
-    /** This test relies on the node restart in the test with {@code @Order(9)}, which keeps the same proxies. */
+    /** The node was already restarted, with the same proxies, by the test with {@code @Order(9)}. */
     @Test
     @Order(10)
     void a_local_target_still_serves_clients_of_the_other_ip_version_after_a_restart() throws IOException {
@@ -211,7 +209,7 @@ class LocalClientsTest {
 
     @Test
     @Order(11)
-    void explain_warns_that_connections_from_this_host_to_other_hosts_bypass_weir() {
+    void the_explain_command_warns_that_outgoing_connections_of_this_host_bypass_weir() {
         Function<String, String> steps =
                 destination -> office.api("'explain?client=%s&vip=%s:80'".formatted(Office.BALANCER.v4(), destination))
                         .path("steps")
@@ -222,7 +220,7 @@ class LocalClientsTest {
     }
 
     /**
-     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including 10.78.0.2. Weir must still not
+     * The test adds 10.78.0.1/24 to lo, so Linux also treats the unassigned address 10.78.0.2 as local. Weir must not
      * intercept connections to 10.78.0.2:80, because the proxy on port 80 does not set :local-clients.
      */
     @Test
@@ -276,7 +274,7 @@ class LocalClientsTest {
     @Test
     @Order(3)
     void a_nat_proxy_without_the_hairpin_option_refuses_loopback_clients() throws IOException {
-        // The proxy still serves local clients that connect to another address of this host.
+        // Only loopback addresses are refused. A local client that connects to the host's eth0 address is served.
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
@@ -286,7 +284,7 @@ class LocalClientsTest {
     @Test
     @Order(1)
     void only_wildcard_listeners_with_the_local_clients_option_serve_loopback_clients() {
-        // The listener on port 85 lacks :local-clients. The listener on port 87 has a VIP.
+        // Both ports must refuse the client. Port 85 lacks :local-clients, and port 87 listens only on a VIP.
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);
@@ -294,12 +292,13 @@ class LocalClientsTest {
     }
 
     /**
-     * A client that connects to "localhost" tries ::1 first. If it is refused at once, it can fall back to 127.0.0.1.
+     * An immediate refusal matters for clients of "localhost". They try ::1 first, and fall back to 127.0.0.1 when that
+     * fails.
      */
     @Test
     @Order(4)
     void a_loopback_client_that_cannot_be_served_is_refused_at_once() {
-        // Port 86 has no IPv6 target. Port 89 allows only the client 127.0.0.1.
+        // Both ports must refuse a client on ::1. Port 86 has no IPv6 target, and port 89 allows only 127.0.0.1.
         for (int port : List.of(86, 89)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))
                     .isInstanceOf(ConnectException.class);

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The test sends large requests, because these exercise the firewall. They exceed the backend link's MTU, so the
-     * data path hands them to the kernel for fragmentation, and the kernel applies the firewall rules.
+     * The requests exceed the backend link's MTU, so that they go through the firewall. The data path hands oversized
+     * packets to the kernel for fragmentation, and the kernel then applies the firewall rules.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -32,8 +32,8 @@ import javax.net.ssl.SSLContext;
 final class MockServer implements AutoCloseable {
 
     /**
-     * The prefix of an answer. It is followed by the server's name and the source address. If there was a PROXY header,
-     * the answer also has the header's version and client address.
+     * The HTTP header in which the mock server identifies itself. The value is the server's name and the request's
+     * source address. If the request had a PROXY header, the PROXY version and client address follow.
      */
     static final String ANSWER = "X-Server: ";
 
@@ -129,7 +129,8 @@ final class MockServer implements AutoCloseable {
                 write(socket, answer(socket.getInetAddress(), request.header()));
                 socket.getInputStream().readAllBytes();
             } else if (request.text().matches("(?s)\26.{8}\3\0.*")) {
-                // HAProxy's ssl-hello-chk speaks SSLv3, which servers answer with an alert.
+                // Reply with a TLS alert. HAProxy's ssl-hello-chk sends an SSLv3 hello, which real servers also reject
+                // with an alert.
                 write(socket, bytes("15030000020228"));
             } else if (request.text().startsWith("\26")) {
                 var hello = new ByteArrayInputStream(request.text().getBytes(ISO_8859_1));
@@ -141,11 +142,14 @@ final class MockServer implements AutoCloseable {
                 check(socket, request, rest);
             }
         } catch (IOException gone) {
-            // A health check closes or resets its connection as soon as it has the answer.
+            // Ignore the error. A health checker closes or resets its connection as soon as it has the answer.
         }
     }
 
-    /** Sends the server's initial messages, such as a banner. Returns the remaining replies of the dialogue. */
+    /**
+     * Sends the messages that precede the client's first request, such as a banner. Returns the messages that are still
+     * to be sent.
+     */
     private List<Reply> greet(Socket socket) throws IOException {
         for (Reply reply :
                 dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {
@@ -207,11 +211,10 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Returns the server's replies for a health check that consists of send and expect steps. Each step with an
-     * "expect" gets one reply.
+     * Builds the server's replies for a send/expect health check: one reply for each step that expects data.
      *
-     * <p>A step that only sends is skipped, so the server does not wait for its data separately. The checker sends the
-     * next step at once, so the data of both steps may arrive in one read.
+     * <p>The server does not wait separately for a send-only step, because that step's data may arrive in the same read
+     * as the next step's data.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()
@@ -221,8 +224,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Returns a reply that matches the payload that a health check expects. For a regular expression, the reply is a
-     * guess: the first alternative with all operators removed.
+     * Returns a reply that satisfies a health check. If the check expects a regular expression, the reply is only a
+     * guess: the expression's first alternative, without regex operators.
      */
     private static String example(Payload expected) {
         String text = new String(expected.bytes(), ISO_8859_1);

@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests NAT with the default settings: how a connection's listener, source route and target are chosen, and that real
- * Debian programs work through the load balancer. Other tests cover nginx and curl. The site needs three servers.
+ * Tests NAT mode with the default settings. Covers how Weir chooses a connection's listener, source route and target.
+ * Also runs iperf3, netcat and socat through Weir. The test network must have three servers.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class NatCases {
@@ -52,8 +52,8 @@ abstract class NatCases {
     private static final int BYTES = 16 << 20;
 
     /**
-     * The significance level for each of the four cases that test the distribution by weight. The chance that any of
-     * them fails by bad luck is less than one in a million.
+     * The significance level of the statistical test of weighted balancing. The test runs four times, so dividing by 4
+     * keeps the total chance of a false failure below one in a million.
      */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
@@ -135,8 +135,8 @@ abstract class NatCases {
     }
 
     /**
-     * Creates a proxy whose three targets have the weights 50, 30 and 20. The test opens many flows to these targets,
-     * so they get a port of their own, where those flows cannot collide with other tests' flows.
+     * Creates a proxy with three targets, weighted 50, 30 and 20. The targets use a dedicated port, so that this
+     * proxy's many flows cannot collide with the flows of other tests.
      */
     private static Proxy weighted(String name, String vip, Function<Integer, Endpoint> server) {
         Group group = Site.group(
@@ -154,10 +154,10 @@ abstract class NatCases {
         "2001:db8::1, 90, web2",
         Site.VIP_V6 + ", 90, web2"
     })
-    void a_listener_without_a_vip_serves_all_addresses_except_the_vips_of_other_listeners(
+    void a_wildcard_listener_serves_all_addresses_except_the_vips_of_other_listeners(
             String address, int port, String server) {
-        // Give each case its own client ports. Otherwise one client port could reach the same target through two
-        // listener addresses, and Weir would refuse the second UDP flow.
+        // Give each test case its own client ports. Weir refuses a second UDP flow from the same client port to the
+        // same target, even through another listener address.
         site.client().usePorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {
@@ -240,8 +240,8 @@ abstract class NatCases {
     }
 
     /**
-     * Checks that iperf3 moved data. The receiver may count less, because it stops when the end-of-test message
-     * arrives, which can overtake the last bytes.
+     * Checks that iperf3 transferred data. The receiver may count fewer bytes than were sent, because iperf3's
+     * end-of-test message can overtake the last data.
      */
     private static void assertMoved(JsonNode result) {
         assertThat(result.at("/end/sum_sent/bytes").asLong()).isGreaterThanOrEqualTo(BYTES);

@@ -99,10 +99,10 @@ final class Office implements AutoCloseable {
     }
 
     /**
-     * Prepares the shared node and the network for another XDP mode. The previous mode must not affect the next one. So
-     * this method removes all proxies, which discards their health state, and flushes the neighbour entries.
+     * Prepares the shared node and the network for another XDP mode. Removes all proxies and flushes the neighbour
+     * table, so that no health state or neighbour entry carries over from the old mode.
      *
-     * @param settings the node's settings that a reload cannot change
+     * @param settings the node's startup settings, which must stay the same in every reload
      */
     void switchTo(XdpMode next, String settings) {
         if (next == mode) {

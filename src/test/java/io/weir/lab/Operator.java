@@ -16,9 +16,10 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Makes random changes through the Java API, as an operator would. Before each change, it records in a
- * {@link StormLedger} which servers may answer after the change. Every change leaves at least one usable target, so an
- * unanswered client always indicates a bug.
+ * Simulates an operator who makes random changes through the Java API. Each change is first recorded in a {@link
+ * StormLedger}, which tracks the servers that may answer.
+ *
+ * <p>Every proxy always keeps a usable target, so an unanswered client indicates a bug.
  */
 final class Operator {
 
@@ -45,7 +46,9 @@ final class Operator {
     private final Service[] services;
     private final Map<Action, Integer> done = new EnumMap<>(Action.class);
 
-    /** Creates a simulated operator for {@code services} consecutive ports. Each port uses some of the servers. */
+    /**
+     * Creates a simulated operator that manages proxies on consecutive ports. {@code services} is the number of ports.
+     */
     Operator(
             Site site,
             LoadBalancer balancer,
@@ -80,7 +83,10 @@ final class Operator {
             return members;
         }
 
-        /** Returns a bit mask of the servers that may answer. Those with an open circuit breaker are a last resort. */
+        /**
+         * Returns a bit mask of the servers that may answer. A server with an open circuit breaker is included only if
+         * no other server is usable.
+         */
         int allowed() {
             int left = members() & ~drained & ~down;
             return (left & ~cut) != 0 ? left & ~cut : left;

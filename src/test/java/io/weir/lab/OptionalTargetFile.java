@@ -4,7 +4,10 @@ package io.weir.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/** A file with one target that several nodes read. A test deletes it to make the nodes discover different targets. */
+/**
+ * A target list file that several nodes share. A test deletes the file after only one node has read it, so that the
+ * nodes end up with different targets.
+ */
 record OptionalTargetFile(Lab lab, String target) {
 
     private static final String NAME = "differing.txt";

@@ -21,7 +21,10 @@ final class OriginalProgram {
     private static final String OF_NGINX =
             "(?m)(?<=^|[;{}])[ \\t]*(user|pid|daemon|master_process|worker_(processes|rlimit_\\w+|cpu_affinity)"
                     + "|load_module|error_log|access_log|include(?=[^;]*(modules|mime\\.types)))[ \\t][^;\\n]*;";
-    /** Hides the host's sockets and logs from the program. */
+    /**
+     * A shell wrapper that mounts empty file systems over the host's socket and log directories, so that HAProxy or
+     * nginx cannot touch them.
+     */
     private static final String PRIVATE =
             "for d in /run /var/log /var/lib/nginx; do [ ! -d $d ] || mount -t tmpfs none $d; done; mkdir /var/log/nginx; exec \"$@\"";
 

@@ -70,7 +70,7 @@ abstract class OutsiderCases {
 
     @Test
     void an_unprivileged_user_cannot_open_the_private_files_of_a_node() throws Exception {
-        // The private files are the access log, the pinned maps and the lock files.
+        // Make a connection, so that the access log has an entry before its permissions are checked.
         assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
         Await.until("the connection is in the log", () -> log.toFile().length() > 0);
 
@@ -134,8 +134,8 @@ abstract class OutsiderCases {
     void the_protect_targets_option_stops_a_neighbour_from_reaching_a_target_directly() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // Restart the node, because it warns about exposed targets only at startup. This test runs first, so that the
-        // other tests also check a node that has started with this configuration.
+        // Restart the node, because it warns about directly reachable targets only at startup. The later tests in this
+        // class reuse the restarted node.
         node.process().stop();
         node.start(config(weir, node.settings()));
         node.process().await(line -> line.contains("reach every port of " + target));

@@ -36,12 +36,10 @@ class PairStateTest {
     private static final int LIMIT = 6;
 
     /**
-     * A placeholder target that no test connects to. Its port must differ from the ports of the real servers, or it
-     * could hide a bug.
+     * A placeholder target that no test connects to.
      *
-     * <p>The data path inspects a reply only if some target in its maps has the reply's source port. Suppose that Weir
-     * fails to add a real server to the maps. If the placeholder had the same port, the data path would still inspect
-     * that server's replies, and the test could pass.
+     * <p>Its port must differ from the real servers' ports, because the data path inspects replies from the port of any
+     * known target. A shared port could therefore hide a bug that leaves a real server out of the BPF maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -78,7 +76,7 @@ class PairStateTest {
     @Order(1)
     void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
         LimitedService service = LimitedService.start("idle", 31, "192.0.2.81");
-        makeDiscoveredTargetsDiffer(); // for the next test, because the nodes report a mismatch only after 10 s
+        makeDiscoveredTargetsDiffer(); // prepares the next test; a mismatch takes 10 s to be reported
         List<Conversation> idle = List.of(service.connect(), service.connect());
         service.awaitOpen(first, 2);
 
@@ -93,8 +91,8 @@ class PairStateTest {
     }
 
     /**
-     * Gives both nodes an additional proxy that gets its targets from one file. The file is deleted after the first node
-     * has read it. The first node keeps the targets that it read, while the second node finds none.
+     * Makes the two nodes discover different targets. Both get a proxy that reads its targets from the same file, but
+     * the file is deleted before the second node can read it.
      */
     private static void makeDiscoveredTargetsDiffer() throws IOException {
         OptionalTargetFile file = new OptionalTargetFile(lab, ABSENT);
@@ -104,7 +102,7 @@ class PairStateTest {
         new Weir(second, "lb2").reconfigure(config(2, currentProxies + file.proxy()));
     }
 
-    /** The previous test has made the targets differ. */
+    /** Relies on the test with {@code @Order(1)}, which has given the two nodes different targets. */
     @Test
     @Order(2)
     void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() {
@@ -175,7 +173,7 @@ class PairStateTest {
         assertSurviveFailover(service, open);
     }
 
-    /** Replaces a node's file of targets, and waits until this target is the proxy's only one. */
+    /** Overwrites the node's target file with {@code target}, and waits until the node has loaded the file. */
     private static void listTarget(Host node, LimitedService service, String target) {
         node.run("echo %s > %s.new && mv %2$s.new %2$s".formatted(target, service.file(node)));
         Await.until(
@@ -259,8 +257,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // The new node will have the same ID as its peer, so one of the two must leave the cluster. If their start
-        // times are more than 5 s apart, the newer node leaves. Otherwise either node might leave.
+        // Wait, so that the two nodes start more than 5 s apart. The test is about to give them the same ID. With this
+        // gap, the cluster always excludes the newer node. Without it, either node could be excluded.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.

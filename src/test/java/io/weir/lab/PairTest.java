@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests an HA pair that runs the example configuration files with a smaller flow table. Traffic moves between the nodes
- * while a client checks every byte of its connections. The first test moves traffic by ECMP, before keepalived starts.
+ * Tests an HA pair that uses the example configuration files, except that the flow table is smaller. The tests move
+ * traffic between the nodes while a client verifies every byte. The first test uses ECMP, and the later tests use
+ * keepalived.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -65,8 +66,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node 1 has handed all its flows over to node 2. Node 1 gives a flow up once
-            // node 2 has seen a packet that is at least two seconds newer than the last packet on node 1.
+            // Keep sending traffic until node 2 owns all flows. Node 1 gives up a flow only when the flow's last packet
+            // on node 2 is at least 2 s newer than on node 1.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();
@@ -204,7 +205,10 @@ class PairTest {
         drill.client().hold(CONNECTIONS);
     }
 
-    /** Closes the connections and waits for both ends, so that a later test does not count their retransmissions. */
+    /**
+     * Closes the connections, and waits until client and server have both closed. Otherwise a later test could count
+     * retransmissions from these connections.
+     */
     private static void closeConnections() {
         drill.client().release();
         Await.until(

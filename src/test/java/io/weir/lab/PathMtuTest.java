@@ -79,7 +79,7 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
-    /** The VIPs of the full NAT proxies. {@link #SOURCE} holds the NAT source addresses of these proxies. */
+    /** The IPv4 and IPv6 VIPs of the full NAT proxies. */
     private static final Office.At FULL_NAT = Office.SPARE;
 
     private static final Office.At SOURCE =
@@ -149,7 +149,7 @@ class PathMtuTest {
         return link;
     }
 
-    /** Gives the host at index {@code at} of the chain a route to each remote subnet, via one of its neighbours. */
+    /** Adds routes on the host {@code hosts.get(at)} to all subnets that are not directly connected to it. */
     private static void route(List<Host> hosts, int at) {
         List<String> routes = new ArrayList<>();
         for (int i = 0; i < SUBNETS.size(); i++) {
@@ -211,8 +211,9 @@ class PathMtuTest {
     /**
      * Sets the MTU of the link under test.
      *
-     * <p>If this is the load balancer's server-side link, also waits until the data path has refreshed its cached MTU.
-     * Otherwise a whole transfer could succeed without an ICMP error, because a veth passes GSO packets of any size.
+     * <p>For the load balancer's server-side link, also waits until the data path has refreshed its cached MTU. With a
+     * stale MTU, the data path would forward oversized GSO packets. A veth accepts those, so the expected ICMP error
+     * might never be sent.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);

@@ -53,9 +53,9 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns this mode's VIP. Direct server return needs a separate VIP, because the servers add that VIP to their
-         * own addresses. Sharing it would break full NAT, which can use the VIP as its source address. The servers
-         * would reply to the VIP, and so to themselves.
+         * Returns the VIP for this forwarding mode. Direct server return (DSR) has its own VIP, because the servers
+         * hold the DSR VIP as a local address. If full NAT used that VIP as its source address, the servers would send
+         * their replies to themselves.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
@@ -121,15 +121,15 @@ abstract class PerDatagramCases {
     @EnumSource
     void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers_and_all_are_answered(Way way)
             throws IOException {
-        // With direct server return, replies must bypass the load balancer, which is the servers' default gateway. So
-        // use a client on the servers' own switch. They can reach that client without a gateway.
+        // For direct server return, use a client on the servers' subnet. Replies to a remote client would pass through
+        // the load balancer, which is the servers' default gateway.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : way.vip().both()) {
             assertThat(servers(client, vip, way.port(), 40, 20))
                     .filteredOn("one"::equals)
                     .hasSize(20);
-            // Datagrams of 4000 bytes are fragmented, and all fragments of a datagram must reach the same server. So
-            // Weir does not use round robin for them. It hashes the ID in the IP header, which the fragments share.
+            // Datagrams of 4000 bytes are fragmented, so do not expect an exact split. Weir balances fragments by a
+            // hash of the IP ID instead of round robin, so that all fragments of a datagram reach the same server.
             assertThat(servers(client, vip, way.port(), 40, 4000)).containsOnly("one", "two");
         }
     }

@@ -184,8 +184,8 @@ class PoolTest {
         assertDenied("192.0.2.11");
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        // The persistence entry shows the server port of the client's latest connection. Several connections may fall
-        // into the same kernel tick and count as equally recent, so accept any of the three ports.
+        // Accept any of the three ports. The persistence entry shows the port of the client's latest connection, but
+        // connections within one kernel tick have the same timestamp.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
@@ -223,8 +223,8 @@ class PoolTest {
     }
 
     /**
-     * The shared node starts with a deny list of 100,000 prefixes for this test. The list slows down every reload and
-     * start. So this test runs as early as possible, and ends by replacing the list with a short one.
+     * Runs early to speed up the other tests. The shared node starts with the large deny list, which slows down every
+     * reload and restart. This test ends by replacing that list with a short one.
      */
     @Test
     @Order(2)
@@ -254,7 +254,6 @@ class PoolTest {
     @Test
     @Order(8)
     void a_wildcard_listener_balances_only_connections_that_are_addressed_to_this_host() {
-        // The listener also skips a drained target.
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");

@@ -22,12 +22,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Tests short connections to one target from one NAT source address. The server closes first, so every source port is
- * reused while the server still has it in TIME-WAIT.
+ * Tests the reuse of NAT source ports, with many short connections from one NAT address to one server. The server
+ * closes first, so each port is reused while the server's old socket is still in TIME-WAIT.
  *
- * <p>The server may see unrelated TCP timestamps when a port is reused, because the connections come from different
- * clients. Linux uses a different timestamp clock for each client address. Also, one client host sends no timestamps at
- * all.
+ * <p>TCP timestamps may jump or disappear when a port is reused. Each client address has its own timestamp clock, and
+ * one client host sends no timestamps.
  */
 final class PortChurn {
 
@@ -38,10 +37,11 @@ final class PortChurn {
     private PortChurn() {}
 
     /**
-     * Opens and closes this many connections, and returns the achieved number of connections per second. The site must
-     * be two-arm, with offloads and no earlier traffic. Afterwards, the node runs without proxies.
+     * Opens and closes the given number of connections, and returns the rate per second. Removes all proxies from the
+     * node afterwards.
      *
-     * @param ephemeralPorts the ephemeral port range of the load balancer; Weir uses the remaining ports for NAT
+     * @param site an unused network from {@link Site#twoArm}, with offloads enabled
+     * @param ephemeralPorts the load balancer's ephemeral port range; Weir takes its NAT ports from outside this range
      */
     static double run(Site site, Weir weir, int connections, String ephemeralPorts) throws Exception {
         Lab.Checkpoint bare = site.lab().checkpoint();

@@ -24,9 +24,8 @@ public final class Program implements AutoCloseable {
     private Program(String what, Process process, boolean keepsOutput) {
         this.what = what;
         this.process = process;
-        // Use platform threads, because a virtual thread blocks its carrier thread while it reads a pipe. The readers
-        // of two idle nodes could block all carrier threads. The test's servers, which use virtual threads, would then
-        // stop answering.
+        // Read the pipes on platform threads. A virtual thread blocks its carrier thread while reading a pipe, so a few
+        // readers could starve the test servers, which run on virtual threads.
         Thread reader = Thread.ofPlatform().daemon().start(() -> read(process.getErrorStream(), errors));
         this.readers = keepsOutput
                 ? List.of(reader, Thread.ofPlatform().daemon().start(() -> read(process.getInputStream(), output)))
@@ -130,7 +129,7 @@ public final class Program implements AutoCloseable {
         process.onExit().join();
     }
 
-    /** Sends SIGTERM and waits for the end. */
+    /** Sends SIGTERM and waits for the process to exit. */
     public End stop() {
         process.destroy();
         return end();

@@ -44,9 +44,8 @@ abstract class ProxyProtocolCases {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that make the server drop everything but SYNs. No handshake can complete, so the server's accept
-     * queue stays empty until all clients have received a SYN-ACK. Without these rules, the first connections would
-     * fill the queue, and the server would drop the remaining SYNs.
+     * Firewall rules that make the server drop everything but SYNs. They keep the server's accept queue empty while the
+     * clients connect. A full queue would make the server drop the SYNs of later clients.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {
@@ -157,7 +156,7 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void servers_receive_the_client_and_vip_addresses_without_retransmissions() throws IOException {
+    void the_proxy_header_delivers_the_client_address_and_the_vip_without_tcp_retransmissions() throws IOException {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip, TO_NGINX);
@@ -202,7 +201,8 @@ abstract class ProxyProtocolCases {
         private final String rules;
 
         Loss(boolean atServer, String hook, String match) {
-            // The client's port alone does not identify a connection, because a later connection can get the same port.
+            // Identify a connection by its address family and both ports. The client port alone is not unique, because
+            // a later connection can reuse it.
             String connection = "meta nfproto . tcp sport . tcp dport";
             this.atServer = atServer;
             this.rules = """

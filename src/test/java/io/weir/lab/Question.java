@@ -31,17 +31,19 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 
 /**
- * A test request that finds out which {@link MockServer}s are behind a listener. Each answer is the name of the server
- * that replied, {@link #NONE} if none did, or {@link #ITSELF} if the load balancer replied. The name is followed by
- * {@code @client} if the server saw the client's address, and by {@code +v1} or {@code +v2} if the server received a
- * PROXY header.
+ * A test request that finds out which {@link MockServer}s are behind a listener.
+ *
+ * <p>Each result is the name of the server that replied. The suffix {@code @client} means that the server saw the
+ * client's address. The suffix {@code +v1} or {@code +v2} means that the server received a PROXY header.
+ *
+ * <p>The result is {@link #NONE} if there was no reply, and {@link #ITSELF} if the load balancer replied.
  *
  * @param clients the source addresses, which are used in round robin order
  * @param serverName the SNI name to send in a TLS ClientHello; if empty, an HTTP request is sent
  */
 record Question(List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
 
-    /** A marker in each test request, by which a mock server tells the request from a health check. */
+    /** A marker in each test request. Mock servers use it to distinguish test requests from health checks. */
     static final String MARK = "who-serves";
 
     static final String NONE = "none";
@@ -56,11 +58,11 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     private static final int ANSWER_TIMEOUT_MS = 6000;
 
     /**
-     * Opens connections one by one, and counts the answers per server. All connections stay open until the last one is
-     * answered, so that least-connections balancing has an effect.
+     * Opens connections one by one, and counts the answers per server. All connections stay open until the end, so that
+     * least-connections balancing has an effect.
      *
-     * @param gapMs the longest wait for an answer before the next connection is opened. Without this limit, unanswered
-     *     connections would time out one after another
+     * @param gapMs the maximum time to wait for an answer before opening the next connection. This limit lets the
+     *     timeouts of unanswered connections overlap.
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {
@@ -131,7 +133,7 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
                 line != null && !(isHttp && line.isEmpty());
                 line = response.readLine()) {
             isHttp |= line.contains("HTTP/1.");
-            // HAProxy writes the names of headers in lower case.
+            // Ignore case, because HAProxy converts header names to lower case.
             if (line.regionMatches(true, 0, MockServer.ANSWER, 0, MockServer.ANSWER.length())) {
                 String[] seen = line.substring(MockServer.ANSWER.length()).split(" ");
                 String own = client.getHostAddress();

@@ -17,12 +17,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses the test requests for comparing Weir with HAProxy or nginx. Weir runs a configuration that was imported from
- * the other program. The requests cover every port on which either program listens.
+ * Chooses the test requests for checking that an imported configuration behaves like the HAProxy or nginx original. The
+ * requests cover every port on which Weir or the original program listens.
  */
 final class Questions {
 
-    /** Longer lists of clients or names are sampled down to this many evenly spaced entries. */
+    /** The maximum number of client addresses or server names to test. A longer list is sampled at even intervals. */
     private static final int SAMPLE = 8;
 
     private static final List<IpAddress> LOOPBACK = List.of(IpAddress.parse("127.0.0.1"), IpAddress.parse("::1"));

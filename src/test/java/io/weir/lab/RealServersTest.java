@@ -48,8 +48,8 @@ class RealServersTest {
     void mysql_check_detects_the_role_of_a_real_mariadb_server() {
         Path data = site.lab().file("mariadb");
         host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
-        // This test verifies that health checks do not trigger --max-connect-errors. MariaDB applies that limit only to
-        // clients with a resolvable host name, so add the load balancer to /etc/hosts.
+        // Add the load balancer to /etc/hosts, because MariaDB applies --max-connect-errors only to clients with a host
+        // name. The test verifies that health checks do not trigger this limit.
         Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
         host.start(
                         "unshare",
@@ -198,7 +198,7 @@ class RealServersTest {
             prints(curl + "/asset | cmp - " + site.lab().file(asset.name()) + " && echo same", "same");
             prints(dig + " web.test", "10.0.0.1");
             prints(dig + " +tcp web.test", "10.0.0.1");
-            // The answer is fragmented. With +ignore, dig does not fall back to TCP.
+            // Query a record that is large enough to be fragmented. +ignore stops dig from falling back to TCP.
             prints(dig + " +ignore +bufsize=4096 long.test TXT | tr -cd x | wc -c", "3000");
             prints(psql + " -c 'select inet_server_addr()'", server.like(vip));
             prints(psql + " -c 'select generate_series(1, 1000000)' | tail -n 1", "1000000");

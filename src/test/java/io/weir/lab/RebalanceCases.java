@@ -61,9 +61,11 @@ abstract class RebalanceCases {
     }
 
     /**
-     * The test allows each server's final number of connections to be off by 5 %. The reason is that a reset client may
-     * reconnect to one of the two old servers instead of the new one. That is rare: during a rebalance, the old servers
-     * have only 2 of the 4,099 slots in the lookup table. The chance of exceeding the 5 % is below 1e-10.
+     * Each server's final connection count may be off by 5 %, because a client can reconnect to an old server after its
+     * reset.
+     *
+     * <p>That is rare: during a rebalance, the old servers have only 2 of the 4,099 lookup table slots. The chance of a
+     * false test failure is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -14,8 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates an upgrade to a version whose BPF programs the kernel rejects, by inserting an invalid instruction into
- * them. The node that is already running acts as the old version, and the test stops it.
+ * Tests an upgrade in which the kernel rejects the new version's BPF programs. The running node acts as the old
+ * version. The new version is a copy of Weir with an invalid BPF instruction.
  */
 abstract class RefusingKernelCases {
 
@@ -81,8 +81,10 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Makes a BPF program invalid in the lab's copy of weir.jar. The effects of several calls add up. The copy keeps
-     * the size and modification time of the original, so that Java still accepts Weir's class data sharing archive.
+     * Corrupts a BPF program in a copy of weir.jar. Programs that earlier calls have corrupted stay corrupted.
+     *
+     * <p>The copy keeps the original's size and modification time, so that the JVM still accepts Weir's class data
+     * sharing archive.
      */
     private static void invalidate(Lab lab, String object, String program) throws IOException {
         Path copy = lab.file("refused.jar");
@@ -96,14 +98,17 @@ abstract class RefusingKernelCases {
         Files.setLastModifiedTime(Files.write(copy, jar), Files.getLastModifiedTime(JAR));
     }
 
-    /** Starts Weir in a private mount namespace, where the copy that {@link #invalidate} wrote replaces weir.jar. */
+    /**
+     * Starts Weir with the corrupted JAR from {@link #invalidate}. That JAR is bind-mounted over weir.jar in a private
+     * mount namespace.
+     */
     private Program startWithInvalidPrograms(String... arguments) {
         String mount =
                 "mount --bind '%s' '%s' && exec \"$@\"".formatted(site.lab().file("refused.jar"), JAR);
         return weir.start(List.of("unshare", "--mount", "--propagation=private", "sh", "-c", mount, "sh"), arguments);
     }
 
-    /** The first entry of the built program's class path. */
+    /** Returns the path of weir.jar, which is the first entry on Weir's class path. */
     private static Path builtJar() {
         List<String> words = BuiltProgram.words();
         return Path.of(words.get(words.indexOf("-cp") + 1).split(":")[0]);

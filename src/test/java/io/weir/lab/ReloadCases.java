@@ -22,8 +22,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests reloading a node's configuration file under traffic. The test that sends a burst of reload signals runs last.
- * If it ran earlier, a delayed signal could make the node load the next test's file too early.
+ * Tests reloading a node's configuration file under traffic. The test that sends a burst of SIGHUPs runs last, because
+ * a delayed signal could cause an unexpected reload in another test.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -24,7 +24,8 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void an_interface_without_listeners_stays_attached_until_its_last_connection_ends(String change) throws Exception {
+    void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
+            throws Exception {
         String before = node.config(control.targets(100));
         String after = change.equals("moved")
                 ? before.replace("\"front\"", "\"back1\"")
@@ -52,11 +53,11 @@ abstract class RemovedListenerCases {
     }
 
     /**
-     * First a restart moves the connection's listener from the interface "front" to "back1". Then a reload removes the
-     * only other listener on "front".
+     * The connection arrives on the interface "front", which has two listeners. A restart moves the connection's
+     * listener to another interface. A reload then removes the second listener.
      */
     @Test
-    void a_connection_survives_if_the_listeners_leave_its_interface_one_after_the_other() throws Exception {
+    void a_connection_survives_the_removal_of_all_listeners_from_its_ingress_interface() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

@@ -78,7 +78,7 @@ class ResetBothEndsTest {
                         .formatted(proxies, weir.pins(), xdpMode));
     }
 
-    /** Also checks that a target at its connection limit accepts a new connection after the reset. */
+    /** Also checks that a reset connection no longer counts towards its target's connection limit. */
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
@@ -91,7 +91,8 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two connections must not be reset. Open them first, so that a wrong idle timeout would hit them first.
+        // These two connections must survive. Open them before the others, so that a wrong reset would happen before
+        // the test ends.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();
@@ -120,8 +121,8 @@ class ResetBothEndsTest {
     }
 
     /**
-     * The node probes both ends of an idle connection, and resets the connection when either end answers. The test
-     * drops the packets of one end, so that only the other end answers.
+     * To reset an idle connection, the node probes the client and the server, and sends the RSTs when either answers.
+     * The parameter {@code answering} selects which end answers. The test drops the other end's packets.
      */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
@@ -157,7 +158,7 @@ class ResetBothEndsTest {
     /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
-    void ending_a_connection_resets_each_end_that_is_still_reachable() throws IOException {
+    void terminating_a_connection_sends_an_rst_to_each_reachable_end() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
 

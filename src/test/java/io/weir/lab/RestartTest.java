@@ -111,15 +111,15 @@ class RestartTest {
 
     @Test
     @Order(5)
-    void a_node_that_starts_after_the_detach_command_does_not_use_unavailable_targets() {
+    void unavailable_targets_stay_unused_when_a_node_starts_with_a_fresh_data_path() {
         startNode("generic");
 
         assertThat(control.ask(50)).containsOnlyKeys("web1");
     }
 
     /**
-     * A target normally needs two passed health checks to recover. Here, checks run only once a minute, so the test
-     * would time out if the node waited for them.
+     * The target must recover without waiting for the usual two successful health checks. Checks run only once a minute
+     * here, so waiting for them would make the test time out.
      */
     @Test
     @Order(6)
@@ -144,7 +144,10 @@ class RestartTest {
         node.await(line -> line.contains(" ready: "));
     }
 
-    /** Returns the configuration. It has IPv6 and loopback proxies, to test that detach restores their sysctls. */
+    /**
+     * Returns the configuration. The IPv6 and loopback proxies make Weir change sysctls, so that the tests can check
+     * that {@code weir detach} restores the old values.
+     */
     private static String config(String mode) {
         String targets = control.targets(20, 20, 20, 20, 10, 10);
         return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)

@@ -86,7 +86,7 @@ class RevisionsTest {
 
     @Test
     @Order(2)
-    void a_revision_that_one_node_cannot_run_is_applied_on_no_node() throws IOException {
+    void no_node_applies_a_configuration_change_if_one_node_refuses_it() throws IOException {
         assertThat(apply(PROXIES.replace(":mode", ":health-check {:type :command :command \"of-1\"} :mode"), ""))
                 .contains("nothing has changed, because lb-2 refuses it", "of-1");
         assertThat(api(1, "revisions", "")).doesNotContain("\"number\":4");
@@ -95,7 +95,7 @@ class RevisionsTest {
 
     @Test
     @Order(3)
-    void an_invitation_to_join_the_cluster_delivers_the_keys_only_once() throws IOException {
+    void a_cluster_join_token_can_fetch_the_cluster_keys_only_once() throws IOException {
         String token = api(1, "cluster/invite", "{}").replaceAll(".*--token (\\w+).*", "$1");
         String[] join = {
             "setup",
@@ -121,7 +121,8 @@ class RevisionsTest {
     @Test
     @Order(4)
     void a_host_holds_a_newly_configured_VIP_only_while_it_is_the_VRRP_master() {
-        // The script "weir-vips" does this. It treats the host that has 192.0.2.80 as the master.
+        // Configure the new VIP 192.0.2.81. The script "weir-vips" must then add it to the VRRP master, which is the
+        // host that has 192.0.2.80.
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -145,8 +146,8 @@ class RevisionsTest {
     @Test
     @Order(5)
     void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
-        // The rollback comes after 6 s. That must be enough time to apply the change, kill the node and open a
-        // connection, even on a slow machine.
+        // Apply a change that is rolled back after 6 s unless it is confirmed. Even a slow machine must be able to kill
+        // the node and open a connection in that time.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
@@ -155,8 +156,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("was already rolled back");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
-        // A stored revision (a saved version of the cluster's configuration) overrides the proxies in the node's file.
-        // Those proxies are unused, so the node must start even if they refer to a missing access list.
+        // Start the node with a configuration file that refers to a missing access list. The start must succeed,
+        // because the node takes its proxies from the stored cluster configuration, not from the file.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -229,7 +230,8 @@ class RevisionsTest {
         Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("active on 2 nodes"));
         assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
                 .contains("active on 2 nodes");
-        // Replace the interface with a tun device. Validation still finds the name, but attaching the data path fails.
+        // Make the rollback fail on node 2, by replacing extra0 with a tun device of the same name. The configuration
+        // still passes validation, but the data path cannot attach to the device.
         HOSTS[2].run("ip link delete extra0 && ip tuntap add extra0 mode tun");
 
         Await.until(
@@ -277,7 +279,8 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void weir_check_uses_the_stored_revision_and_warns_about_edits_that_need_a_restart() throws IOException {
+    void the_check_command_uses_the_stored_configuration_and_warns_about_edits_that_need_a_restart()
+            throws IOException {
         Path file = lab.file("lb2.edn");
         String running = Files.readString(file);
         Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
@@ -298,9 +301,9 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void an_api_change_raises_alerts_on_both_nodes_if_revisions_are_disabled() {
-        // The API call changes only lb-1. So lb-1 reports an unsaved change, and lb-2 reports that the two nodes'
-        // configurations differ.
+    void an_api_change_on_one_node_raises_alerts_on_both_if_configuration_sync_is_disabled() {
+        // Restart lb-1 without configuration sync, so that the API call changes only lb-1. Then lb-1 must report an
+        // unsaved change, and lb-2 must report a configuration mismatch.
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests the Prometheus metrics of a node under traffic. A test of the circuit breaker shares the node's restart. */
+/**
+ * Tests the Prometheus metrics of a node under traffic. One circuit breaker test is also here, to avoid an extra node
+ * restart.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ScrapeCases {
@@ -102,8 +105,8 @@ abstract class ScrapeCases {
         Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
         for (int server = 1; server <= 2; server++) {
             assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
-            // These are lower bounds. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST. It
-            // receives more than 40 bytes, the size of minimal IP and TCP headers.
+            // Check lower bounds only. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST.
+            // Each client receives more than 40 bytes, the minimum size of the IP and TCP headers.
             assertThat(after.value("lb_packets_total", directed(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * opened(after, server));
             assertThat(after.value("lb_bytes_total", directed(server, "reverse")))
@@ -128,7 +131,7 @@ abstract class ScrapeCases {
         assertThat(restarted.sum("lb_bytes_total")).isGreaterThanOrEqualTo(after.sum("lb_bytes_total"));
     }
 
-    /** Tests a circuit breaker that is enabled when the node starts. The previous test started the node with one. */
+    /** Relies on the test with {@code @Order(1)}, which has restarted the node with the circuit breaker enabled. */
     @Test
     @Order(2)
     void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {

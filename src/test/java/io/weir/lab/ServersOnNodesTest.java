@@ -41,11 +41,11 @@ class ServersOnNodesTest {
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
 
     /**
-     * A service that translates between IPv4 and IPv6. Each node uses its host address as the NAT source, as in a BGP
+     * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
      * setup.
      *
-     * <p>This tests a special case. A connection through node A keeps A's address as its source after a failover to
-     * node B. If the server runs on A, then A receives packets from B that have A's own address as their source.
+     * <p>A connection keeps its NAT source when it fails over from node A to node B. A server on A must therefore
+     * accept packets from B whose source address is A's own.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
@@ -99,7 +99,7 @@ class ServersOnNodesTest {
         connect(client, CROSS_FAMILY);
         connect(client, WITH_HEADER);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // repeated, because DSR needs 1 s of traffic to establish a UDP flow
+            askAll("at first"); // DSR needs 1 s of traffic to establish a UDP flow, so keep sending
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");
@@ -178,8 +178,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. Also updates the routes, because in NAT mode all replies must pass through the
-     * master. The server on the node {@code from} now sends its replies through the node {@code to}.
+     * Moves the VIPs to the node {@code to}, as VRRP would. Also routes the servers' replies through that node, because
+     * NAT mode requires all replies to pass through the master.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

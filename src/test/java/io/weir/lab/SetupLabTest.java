@@ -48,19 +48,20 @@ class SetupLabTest {
     }
 
     /**
-     * The peer has the requested source address on eth1. The option {@code --peer} gives the peer's address on eth0.
+     * The conflict must be found on any of the peer's interfaces. Here, the conflicting address is on eth1, while
+     * {@code --peer} points to eth0.
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void setup_with_an_import_refuses_a_source_address_that_the_peer_already_has(String source) {
+    void setup_from_an_haproxy_file_refuses_a_source_address_that_the_peer_uses(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** The peer already has the requested source address. {@code weir setup --from} only warns about this. */
+    /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void setup_with_an_import_accepts_the_peers_address_if_the_peer_runs_weir() throws IOException {
+    void setup_from_an_haproxy_file_only_warns_about_an_address_conflict_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();
@@ -69,7 +70,7 @@ class SetupLabTest {
     }
 
     @Test
-    void an_address_that_the_peer_has_just_released_is_accepted() {
+    void setup_accepts_a_source_address_that_the_peer_has_just_released() {
         peer.address("eth1", "10.0.0.90/32");
         assertThat(setup(from, "10.0.0.90").status()).isEqualTo(2);
         peer.ip("address delete 10.0.0.90/32 dev eth1");
@@ -79,7 +80,7 @@ class SetupLabTest {
     }
 
     @Test
-    void setup_without_an_import_only_warns_if_the_source_address_is_already_in_use() {
+    void setup_from_scratch_only_warns_if_the_source_address_is_already_in_use() {
         String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
         assertThat(setup(plain, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));

@@ -45,7 +45,7 @@ abstract class ShapeCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void small_exchanges_reach_both_servers(String vip) {
+    void short_tcp_and_udp_requests_are_balanced_over_both_servers(String vip) {
         assertThat(Crowd.ask(FEW, () -> Conversation.tcp(site.client(), vip, Site.PORT))
                         .keySet())
                 .containsExactly("web1", "web2");

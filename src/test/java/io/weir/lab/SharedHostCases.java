@@ -35,12 +35,12 @@ abstract class SharedHostCases {
     abstract void switchTo(XdpMode mode);
 
     /**
-     * An unrelated XDP program is already attached to "front". This causes no conflict, because by default Weir
-     * attaches to veth interfaces with TC instead of XDP.
+     * Also checks that the nodes do not disturb an unrelated XDP program on the client-side interface. Weir can share
+     * that veth interface, because Weir attaches to veths with TC by default.
      */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
-        // The nodes must also leave other XDP programs and other network namespaces alone.
+        // Run the two nodes in a second test network, to check that they do not affect other network namespaces.
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
             Host balancer = elsewhere.balancer();
             Host other = elsewhere.lab().host("other");

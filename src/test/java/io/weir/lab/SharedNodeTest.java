@@ -33,7 +33,9 @@ class SharedNodeTest {
         }
     }
 
-    /** Runs first, because it checks the node's total counts of failed connections. */
+    /**
+     * Runs first, because it asserts the node's total number of failed connections, which other tests would increase.
+     */
     @Nested
     @Order(1)
     class Diagnosis extends DiagnosisCases {

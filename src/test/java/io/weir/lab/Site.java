@@ -17,8 +17,10 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * A network with a client, a load balancer and servers that answer with their names. It is either one-arm or two-arm.
- * In both topologies, the servers route to the client through the load balancer, as {@code :mode :nat} requires.
+ * A test network with a client, a load balancer, and servers that reply with their names. Client and servers use either
+ * the same load balancer interface (one-arm) or separate interfaces (two-arm).
+ *
+ * <p>The servers always route their replies through the load balancer, as {@code :mode :nat} requires.
  */
 final class Site implements AutoCloseable {
 
@@ -29,7 +31,7 @@ final class Site implements AutoCloseable {
     static final int PORT = 80;
     static final int SERVER_PORT = 8080;
 
-    /** The port of a second service, which sends back what it receives. */
+    /** The port of the echo service. */
     static final int ECHO_PORT = 9000;
 
     /** Whether checksum and segmentation offloads are enabled on the test network's veth interfaces. */
@@ -151,7 +153,7 @@ final class Site implements AutoCloseable {
     private static Host balancer(Lab lab) {
         Host balancer = lab.host("lb");
         balancer.forward();
-        // In the one-arm topology, client and servers share a link, and the load balancer must not send ICMP redirects.
+        // Disable ICMP redirects. The load balancer would send them if the client and the servers share a link.
         balancer.sysctl("net.ipv4.conf.all.send_redirects=0", "net.ipv4.conf.default.send_redirects=0");
         return balancer;
     }
@@ -197,7 +199,7 @@ final class Site implements AutoCloseable {
      * @param reconfigure the action that switches the node to the new mode
      */
     void switchTo(XdpMode mode, Runnable reconfigure) {
-        // Offloads must be off before native XDP is attached, and cannot be turned on until it is detached.
+        // Offloads must be off for the whole time that a native XDP program is attached.
         if (mode == XdpMode.NATIVE && frames == Frames.OFFLOADED) {
             frames = Frames.WHOLE;
             cables.forEach(Link::withoutOffloads);
@@ -272,7 +274,7 @@ final class Site implements AutoCloseable {
                 settings);
     }
 
-    /** Adds a proxy for {@link #ECHO_PORT} on the first server. */
+    /** Adds proxies that forward {@link #ECHO_PORT} to the first server. */
     Desired withEcho(Desired desired) {
         return withPort(desired, ECHO_PORT);
     }

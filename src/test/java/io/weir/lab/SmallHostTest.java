@@ -41,8 +41,8 @@ class SmallHostTest {
     }
 
     /**
-     * Returns a configuration in which all proxies share fifty targets. The health checks never run, but they count
-     * towards Weir's estimate of its heap usage.
+     * Returns a configuration in which all proxies share fifty targets. Health checks are configured only to raise
+     * Weir's estimate of its heap usage. They never run.
      */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)
@@ -81,7 +81,9 @@ class SmallHostTest {
                 .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
     }
 
-    /** JUnit runs nested classes last, so these tests may stop the node that the outer class's tests share. */
+    /**
+     * These tests stop the shared node. That is safe, because JUnit runs nested classes after the outer class's tests.
+     */
     @Nested
     class RefusingKernel extends RefusingKernelCases {
         RefusingKernel() {

@@ -22,7 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SniCases {
 
-    /** Commands that make a host lose 1 % of the received packets and delay 2 %, which reorders them. */
+    /**
+     * Shell commands that simulate a bad network on a host. They drop 1 % of incoming packets, and delay 2 % to cause
+     * reordering.
+     */
     private static final String BAD_WAY = """
             ip link add slow type veth peer name late
             ip link set late address $(ip -br link show eth0 | awk '{ print $3 }') up
@@ -61,7 +64,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void each_of_ten_names_reaches_its_own_server_with_the_client_address_unchanged(String vip) {
+    void each_sni_name_is_routed_to_its_own_server_and_the_client_address_is_preserved(String vip) {
         // Choose the curves explicitly. The system's default may be P-384, which needs several times more CPU time.
         List<String> answers = curl(
                         vip,
@@ -84,7 +87,8 @@ abstract class SniCases {
     @ParameterizedTest
     @ValueSource(strings = {"1.2", "1.3"})
     void openssl_can_resume_a_tls_session_through_an_sni_route(String version) {
-        // OpenSSL 3.5 and later offer a post-quantum key share by default, so the ClientHello spans two TCP segments.
+        // With OpenSSL 3.5 or later, this also tests a ClientHello that spans two TCP segments, because of the large
+        // post-quantum key share.
         for (String name : List.of("t0", "t9")) {
             String ask =
                     "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -CAfile %s -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
@@ -153,7 +157,7 @@ abstract class SniCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void connections_from_the_same_client_port_are_each_routed_by_their_own_server_name(String vip) throws Exception {
+    void each_connection_is_routed_by_its_own_sni_name_even_if_the_client_port_is_reused(String vip) throws Exception {
         for (String name : List.of("exact", "any", "any", "exact")) {
             try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
                 assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
@@ -196,9 +200,9 @@ abstract class SniCases {
         List<Host> ends = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test counts the SACK blocks that the server discards as invalid, so it must avoid discards that Weir did
-        // not cause. A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is
-        // disabled, because the server can mistake D-SACK blocks for invalid ones.
+        // Disable D-SACK and enlarge the client's receive buffer, so that only Weir can cause invalid SACK blocks. The
+        // server can mistake D-SACK blocks for invalid ones. With a small buffer, the client could drop data that it
+        // has already SACKed.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = sni.client.counter("TcpExtTCPOFOQueue");
         long discarded = sni.server.counter("TcpExtTCPSACKDiscard");

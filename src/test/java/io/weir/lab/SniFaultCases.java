@@ -102,7 +102,10 @@ abstract class SniFaultCases {
         }
     }
 
-    /** The target uses SYN cookies. Linux then declines SACK, unless the SYN has the timestamp option. */
+    /**
+     * The test makes the target decline SACK by forcing SYN cookies. With SYN cookies, Linux accepts SACK only if the
+     * SYN has the timestamp option.
+     */
     @Test
     @Order(2)
     void clients_are_no_longer_offered_sack_after_a_target_has_declined_it() throws Exception {
@@ -165,8 +168,8 @@ abstract class SniFaultCases {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
-            // Weir must not store the flood's SYNs in its table of pending ClientHellos. To prove that, the flood must
-            // have more SYNs than the table can hold. The generator always sends at least that many.
+            // Check that the flood was larger than Weir's table of pending ClientHellos. Only such a flood proves that
+            // SYNs do not fill the table.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
@@ -191,8 +194,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * Sends all but the last 20 bytes of the ClientHello. Call {@link #sendRest} to send those 20 bytes. Nagle's
-     * algorithm holds them back in the client until the first part is acknowledged.
+     * Sends the ClientHello without its last 20 bytes, which {@link #sendRest} sends. Because of Nagle's algorithm, the
+     * second part leaves the client only after the first part is acknowledged.
      */
     private static void sendHead(Visit visit) throws Exception {
         visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));

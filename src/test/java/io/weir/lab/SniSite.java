@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A test network whose VIPs have SNI routes on port 443. Each of the {@link TlsServers} has a route for its name. Names
- * that end in .test are routed to {@link Tenant} echo servers, except closed.test, whose target port is closed.
+ * A test network with SNI routing on port 443. Names under example.com are routed to the {@link TlsServers}. Names
+ * under .test are routed to {@link Tenant} echo servers. As an exception, closed.test is routed to a closed port.
  */
 final class SniSite implements AutoCloseable {
 

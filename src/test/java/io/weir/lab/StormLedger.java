@@ -18,8 +18,8 @@ final class StormLedger {
     }
 
     /**
-     * Records a port's next set of servers. Call this before changing Weir's configuration. While Weir applies the
-     * change, both the old and the new servers may answer.
+     * Records which servers may answer on a port after a configuration change. Call this before applying the change,
+     * because the new servers may answer before the change is complete.
      */
     synchronized void change(int port, int servers) {
         history.get(port).add(servers);
@@ -37,8 +37,8 @@ final class StormLedger {
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Start one change earlier. A change is recorded before Weir applies it, so the previous configuration may
-        // still have been in force when the caller got the index.
+        // Also include the configuration at index then - 1. It may still have been active, because each change is
+        // recorded before Weir applies it.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

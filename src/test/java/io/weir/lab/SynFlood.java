@@ -33,8 +33,8 @@ final class SynFlood {
     static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
         byte[] program = program(from, to, device, vip, port, withAcks);
         return from.beside(() -> {
-            // Raise the flood's CPU priority. A real flood comes from its own machine, but this one would have to
-            // compete with the test's busy threads.
+            // Raise the CPU priority of the thread that sends the flood. Otherwise the test's other threads would slow
+            // the flood down.
             Run.command(
                     "renice",
                     "-n",

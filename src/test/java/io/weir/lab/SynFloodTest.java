@@ -54,8 +54,8 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
-            // Change the weights to make evictions visible. An evicted connection would be balanced again, and would
-            // then reach another target.
+            // Change the target weights, so that the test can detect a connection that the flood evicts from the flow
+            // table. Such a connection would be balanced again, and would reach another target.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
                     .isZero();
 

@@ -40,12 +40,15 @@ abstract class TargetAddressCases {
     private static final int TO_BACK = 91;
 
     /**
-     * The port of the backend server named "behind". That server has the same link-local address as the server web1, so
-     * their ports must differ. Otherwise a reply, which carries no IPv6 zone, could match a flow of either server.
+     * The port of the second link-local server. Both servers have the same link-local address, and packets carry no
+     * IPv6 zone. So the servers need different ports, or Weir could not tell their replies apart.
      */
     private static final int BEHIND_PORT = 8081;
 
-    /** The loopback addresses, the addresses of the listening interface, and the addresses of another interface. */
+    /**
+     * The target addresses on the load balancer's own host. There is an IPv4 and an IPv6 address for each of three
+     * interfaces: loopback, client-side and server-side.
+     */
     private static final List<String> LOCAL =
             List.of("127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "10.80.1.1", "fd80:1::1");
 
@@ -87,8 +90,8 @@ abstract class TargetAddressCases {
     }
 
     /**
-     * Returns the local addresses to test. Only TC can reach ::1, because Linux accepts that address only on the
-     * loopback interface, and XDP cannot redirect to that interface.
+     * Returns the local target addresses that work in this mode. ::1 works only in TC mode: Linux accepts ::1 only on
+     * lo, and XDP cannot redirect packets to lo.
      */
     private static List<String> localTargets(XdpMode mode) {
         return LOCAL.stream()

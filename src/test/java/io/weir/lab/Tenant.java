@@ -8,8 +8,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 
 /**
- * A server without TLS behind an SNI route. It sends its name on one line, and then echoes every byte, including the
- * TLS ClientHello.
+ * A plain TCP echo server, used as the target of an SNI route. It first sends its name on one line. Then it echoes
+ * every byte, including the TLS ClientHello.
  */
 final class Tenant {
 

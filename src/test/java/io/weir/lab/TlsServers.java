@@ -44,7 +44,7 @@ final class TlsServers {
 
     private TlsServers() {}
 
-    /** Starts the servers. Returns the PEM file with their key and certificate, which the clients use too. */
+    /** Starts the servers, and returns the PEM file with their key and certificate. Test clients use the same file. */
     static Path start(Host host) {
         Lab lab = host.lab();
         Path pem = lab.file("tls.pem");

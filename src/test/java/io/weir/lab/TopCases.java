@@ -23,7 +23,7 @@ abstract class TopCases {
         String session =
                 "stty rows 9 cols 60; echo before=$(stty -g)=; " + top + "; echo ended with $?; echo after=$(stty -g)=";
 
-        // The key presses "artbq" can be sent up front, because the terminal buffers them until "top" reads them.
+        // Send all key presses (a, r, t, b, q) at once. The terminal buffers them until "weir top" reads them.
         List<String> shown = control.site()
                 .balancer()
                 .run("printf artbq | TERM=xterm script -qec '" + session + "' /dev/null")
@@ -44,7 +44,7 @@ abstract class TopCases {
     }
 
     /**
-     * Extracts the terminal settings that {@code stty -g} printed. Their line may also contain echoed key presses.
+     * Extracts the output of {@code stty -g} from a terminal session. Ignores any echoed key presses on the same line.
      *
      * @param page all output of the terminal session
      */

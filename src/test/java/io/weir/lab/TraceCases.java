@@ -81,7 +81,10 @@ abstract class TraceCases {
                         "2001:db8::80 2001:db8::10 0x0012 out: forwarded");
     }
 
-    /** Also checks that a trace is rate-limited, and that it stops when its command is killed. */
+    /**
+     * Also checks that packet tracing is rate-limited, and that tracing stops when the {@code weir trace} process is
+     * killed.
+     */
     @Test
     @Order(22)
     void only_one_trace_runs_at_a_time() {

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the rules that {@code weir backend} prints by applying them to a server. The tunnel devices are left out,
- * because a test kernel may lack them.
+ * Tests the nftables rules that {@code weir backend} generates, by installing them on a server. The test creates no
+ * tunnel devices, because the kernel may not support them.
  */
 @LabTest
 class TunnelRulesTest {
@@ -52,7 +52,7 @@ class TunnelRulesTest {
     }
 
     @Test
-    void the_generated_backend_rules_accept_tunnel_packets_only_from_the_nodes() {
+    void the_generated_backend_rules_accept_tunnel_packets_only_from_the_load_balancers() {
         install("a.4");
         install("b-6");
         for (String tunnel : List.of(
@@ -81,8 +81,8 @@ class TunnelRulesTest {
     }
 
     /**
-     * Runs {@code weir backend}. For the IPv6 proxy, the command runs in a separate process inside the lab's network
-     * namespace, because Java lists only the IPv6 addresses of the namespace in which its process runs.
+     * Runs {@code weir backend}. The IPv6 proxy needs a separate process, because Java sees only the IPv6 addresses in
+     * the network namespace of its own process.
      */
     private Program.End backend(String proxy, String... options) {
         String[] words = Stream.concat(

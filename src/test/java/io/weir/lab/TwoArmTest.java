@@ -16,9 +16,10 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs several nested test classes on one shared node. The node has separate interfaces for clients and servers (a
- * "two-arm" setup). The first three classes need offloads enabled on the veth interfaces, and the later classes disable
- * them. Each class uses its own client ports.
+ * Runs several nested test classes on one node, which has separate interfaces for clients and servers ("two-arm"). Each
+ * class uses its own client ports.
+ *
+ * <p>The order matters: the first three classes need veth offloads, and the later classes disable offloads.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
@@ -38,7 +39,7 @@ class TwoArmTest {
         site.close();
     }
 
-    /** Runs first, because it counts all retransmissions of the hosts. */
+    /** Runs first, because it checks the hosts' total retransmission counters, which other tests would increase. */
     @Nested
     @Order(1)
     class PortReuse {

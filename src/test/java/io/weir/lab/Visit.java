@@ -94,7 +94,7 @@ record Visit(Socket socket) implements AutoCloseable {
         expect(bytes);
     }
 
-    /** Sends and receives at the same time, and compares every byte. */
+    /** Sends bulk data while reading the server's echo, and verifies every byte. */
     void exchange(int megabytes) throws Exception {
         FutureTask<Void> sending = new FutureTask<>(() -> {
             sendBulk(megabytes);

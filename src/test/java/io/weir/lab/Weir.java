@@ -66,7 +66,7 @@ final class Weir {
         return ConfigText.of(new Desired(desired.proxies(), desired.settings().withPinPath(pins)));
     }
 
-    /** Starts {@code weir trace} once any earlier trace has ended, and waits until it shows packets. */
+    /** Waits for any earlier trace to end. Then starts {@code weir trace}, and waits until tracing is active. */
     Program trace(String... options) {
         awaitNoTrace();
         Program trace = startCommand(
@@ -81,9 +81,10 @@ final class Weir {
     }
 
     /**
-     * Waits until the data path has flushed its next hop cache, so that it uses the host's current MTUs and routes. The
-     * node flushes the cache after every route change, but the flush for the caller's change may already be over. This
-     * method therefore adds and removes a dummy route, and waits for the flush that follows.
+     * Forces the data path to flush its next hop cache, and waits for the flush. Afterwards, the data path uses the
+     * host's current MTUs and routes.
+     *
+     * <p>Any route change triggers a flush, so this method adds and removes a dummy route.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");
@@ -92,8 +93,8 @@ final class Weir {
     }
 
     /**
-     * Returns the packet count of the trace's rate limiter, which counts per second. The count is not cleared when
-     * traffic stops. So it belongs to the last second that had traffic, which may not be the current second.
+     * Returns the per-second packet counter of the trace's rate limiter. When traffic stops, the counter keeps its last
+     * value.
      */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");

@@ -174,7 +174,7 @@ final class AddressTest {
     }
 
     @Test
-    void only_four_decimal_octets_without_leading_zeros_are_an_ipv4_address() {
+    void an_ipv4_address_must_have_four_decimal_octets_without_leading_zeros() {
         List<String> parts =
                 List.of("", "0", "00", "01", "7", "10", "100", "255", "256", "1000", "+1", "1a", " 1", "1.1");
         String octet = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";

@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Some public records cannot get new components without breaking the Java API, so they store newer fields in an {@link
- * AnnotatedList}. These tests check that copying such a record never loses those hidden fields.
+ * Tests that copying a record never loses its "hidden" fields. These are fields that a public record stores inside an
+ * {@link AnnotatedList}, because adding a record component would break the Java API.
  */
 class HiddenFieldsTest {
 
     /**
-     * Maps each record with hidden fields (fields stored in an {@link AnnotatedList}) to the classes that may call its
-     * constructors. All other code must copy the record with a {@code with} method, which keeps those fields.
+     * Maps a record class to the classes that may call its constructors. These records store extra fields in an {@link
+     * AnnotatedList}, and a constructor call can lose those fields. All other code must use the {@code with} methods.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.ofEntries(
             Map.entry(Proxy.class, List.of("ProxyKeys", "Flags")),
@@ -99,14 +99,14 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void records_with_hidden_fields_are_constructed_only_by_approved_classes() {
+    void only_approved_classes_call_record_constructors_that_can_lose_fields() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
 
     /**
-     * Deliberately wrong code that the constructor check must detect. Both methods copy a target group through its
-     * constructor, which loses the group's target options.
+     * Deliberately wrong code that {@link #forbiddenConstructions} must detect. Both methods copy a {@link Group} by
+     * calling its constructor, which loses the target options.
      */
     static final class LosesFields {
 
@@ -120,7 +120,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void the_constructor_check_finds_both_direct_calls_and_method_references() {
+    void the_scan_for_forbidden_constructor_calls_finds_direct_calls_and_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -130,16 +130,17 @@ class HiddenFieldsTest {
                         found -> assertThat(found).contains("byReference"));
     }
 
-    /** A class has hidden fields if it uses {@link AnnotatedList}, a list that carries extra values. */
+    /** Fails if a new class stores fields in an {@link AnnotatedList}, but has not been added to {@link #CREATORS}. */
     @Test
-    void this_test_knows_every_class_that_has_hidden_fields() {
+    void every_class_that_uses_an_annotated_list_is_registered_in_this_test() {
         String list = AnnotatedList.class.getName();
         assertThat(WEIR.stream()
                         .filter(type ->
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // BackupMarks also uses AnnotatedList. CREATORS does not list it, because it is not a record.
+                // Also allow BackupMarks. It uses AnnotatedList but is not a record, and the CREATORS map lists only
+                // records.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());
@@ -194,9 +195,9 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a copy method such as {@code withPort(int)} with the record's current value, and returns the copies. The
-     * test does not know which getter returns that value. So it tries every getter of the right type, and makes one
-     * copy for each.
+     * Calls a copy method such as {@code withPort(int)} once for each getter of the matching type, passing the getter's
+     * value. Returns all copies. Trying every getter is necessary, because the test does not know which one belongs to
+     * the method.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -77,7 +77,7 @@ class ServerNameTest {
     }
 
     @Test
-    void length_limits_apply_to_the_encoded_name_including_the_wildcard() {
+    void server_name_length_limits_apply_after_punycode_encoding_and_include_the_wildcard_prefix() {
         String longest = ("a".repeat(63) + ".").repeat(3) + "a".repeat(61);
         assertThat(SniRoute.normalised(longest + ".")).isEqualTo(longest);
         assertThatThrownBy(() -> SniRoute.normalised("*." + longest.substring(1)))

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigProblemsTest {
 
     @Test
-    void target_discovery_problems_are_written_to_a_file_for_weir_doctor(@TempDir Path directory) {
+    void target_discovery_problems_are_written_to_a_file_for_the_doctor_command(@TempDir Path directory) {
         LineFile file = RuntimeFile.CONFIG_PROBLEMS.at(directory.resolve("problems"));
 
         Daemon.recordConfigProblems(

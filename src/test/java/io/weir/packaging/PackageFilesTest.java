@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class PackageFilesTest {
 
-    /** A zsh script that runs Weir's shell completion. It replaces zsh's compadd and _files with stubs that print. */
+    /** A zsh script that prints what Weir's shell completion offers. It stubs out zsh's compadd and _files. */
     private static final String SYSTEM = """
             compadd() { print -r -- ${(P)2} }
             _files() { print files }

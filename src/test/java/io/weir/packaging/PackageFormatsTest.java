@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Builds each package format from a tiny tree. {@code src/test/machines/formats.sh} installs the real packages. */
+/**
+ * Builds a package in each format from a few dummy files. Installation of the real packages is tested separately, by
+ * {@code src/test/machines/formats.sh}.
+ */
 final class PackageFormatsTest {
 
     private static final String DEB = "weir_1.2.3_arm64.deb";
@@ -63,7 +66,7 @@ final class PackageFormatsTest {
     }
 
     @Test
-    void the_rpm_owns_only_its_own_directories_and_never_replaces_the_configuration() throws Exception {
+    void the_rpm_owns_no_system_directories_and_never_overwrites_the_configuration() throws Exception {
         assertThat(queryRpm("[%{FILEMODES:perms} %{FILENAMES} (%{FILEFLAGS:fflags})\\n]"))
                 .isEqualTo("""
                         drwxr-xr-x /etc/weir ()

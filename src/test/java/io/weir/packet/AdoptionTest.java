@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests copying flows from the previous BPF maps, as in an upgrade, while packets are being forwarded. */
+/** Tests flow migration: an upgrade copies flows from the old BPF maps to the new ones while traffic continues. */
 @KernelTest
 class AdoptionTest extends SurroundedTest {
 
@@ -35,9 +35,8 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // A migrated UDP flow may have the timestamp 0, which means "not set". The jiffies clock wraps around, so 0
-            // can look like a future time for weeks. The flow must still be able to change its target. Simulate this
-            // case with a timestamp that is 100 seconds in the future.
+            // Give the flow a timestamp 100 seconds in the future. This simulates a migrated flow whose timestamp is
+            // unset (0): the jiffies clock wraps around, so 0 can appear to be in the future for weeks.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -53,7 +52,7 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /** Also checks that five seconds later, a new flow from the same client port is migrated normally. */
+    /** Also checks that the client port is not blocked forever: five seconds later, migrating a flow succeeds. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {

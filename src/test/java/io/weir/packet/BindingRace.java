@@ -22,8 +22,8 @@ final class BindingRace {
     private static final int FIRST_PORT = 20_000;
 
     /**
-     * In the first round, client data races with the target's SYN-ACK. In the second round, client data races with the
-     * target's ACK of the ClientHello.
+     * The number of races per connection. Client data races first with the target's SYN-ACK, and then with the target's
+     * ACK of the ClientHello.
      */
     private static final int ROUNDS = 2;
 

@@ -299,15 +299,15 @@ final class BindingRows {
     }
 
     /**
-     * Runs the client's and the target's handshake on a listener that uses the PROXY protocol. Stops once the target
-     * has been sent the PROXY header and the ClientHello.
+     * Opens a connection through a listener that uses the PROXY protocol. Checks that the target receives the PROXY
+     * header, followed by the ClientHello.
      */
     private static void sendsProxyHeader(Story story, Caller caller) {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // The target receives the PROXY header before the client's bytes. So the initial sequence number that the
-        // target sees is lower than the client's, by the length of the header.
+        // "shifted" is the connection as the target sees it. The data path lowers the initial sequence number to make
+        // room for the PROXY header before the client's bytes.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

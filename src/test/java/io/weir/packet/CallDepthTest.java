@@ -19,9 +19,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the BPF programs stay well below the verifier's limits of 512 bytes of stack and 8 call frames. The
- * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A
- * function that takes the address of a callback counts as calling it. That is an overestimate for timer callbacks,
- * which run later.
+ * margin allows for new code and other compilers.
+ *
+ * <p>The calculation follows {@code check_max_stack_depth} of Linux 6.1. It treats every reference to a callback as a
+ * call. This overestimates the depth of timer callbacks, which run asynchronously.
  */
 class CallDepthTest {
 
@@ -80,8 +81,8 @@ class CallDepthTest {
     }
 
     /**
-     * The sample program calls static functions, a global function and a callback. Its stack buffers must be counted
-     * too, although they are filled through a pointer.
+     * The sample program calls static functions, a global function and a callback. The estimate must also include stack
+     * buffers that are only written through a pointer.
      */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {

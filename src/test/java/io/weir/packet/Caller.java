@@ -95,7 +95,7 @@ final class Caller {
         return bytes(0, stream.length);
     }
 
-    /** Returns the segment that the data path generates to resend this range of the client's bytes. */
+    /** Returns a segment with this range of the buffered client data, as the data path resends it. */
     Packet fed(int from, int to) {
         return bytes(from, to).withIdentification(0);
     }
@@ -200,8 +200,8 @@ final class Caller {
     }
 
     /**
-     * Sends a part of the ClientHello that ends before the server name is complete. Expects the data path to
-     * acknowledge the stream up to the offset {@code upTo}.
+     * Sends a partial ClientHello that does not yet contain the whole server name. Expects the data path to acknowledge
+     * the bytes up to stream offset {@code upTo}.
      */
     void isAcknowledged(Packet segment, int upTo) {
         int room = options.scales() ? ((Hellos.ROOM - upTo) >> OFFERED_SCALE) + 1 : Hellos.ROOM - upTo;
@@ -210,7 +210,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects the data path to consume the client packet of this step, and to send a SYN to the target. */
+    /** Expects the data path to react to the client's packet in {@code step} by sending a SYN to the target. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }
@@ -241,8 +241,9 @@ final class Caller {
     }
 
     /**
-     * Expects the data path to drop the packet of {@code step}, and to send {@code segments} to the target. These
-     * segments hold the client data that the data path has buffered.
+     * Expects the data path to drop the packet in {@code step}, and to send the buffered client data to the target.
+     *
+     * @param segments the segments that the target must receive
      */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);
@@ -250,8 +251,10 @@ final class Caller {
     }
 
     /**
-     * Sends the target's SYN-ACK, expects the data path to resend the buffered client data, and then exchanges data in
-     * both directions. Use this method only if the data path has not yet sent the client an ACK for any data.
+     * Sends the target's SYN-ACK, and expects the target to receive the buffered client data. Then exchanges data in
+     * both directions.
+     *
+     * <p>Precondition: the data path has not acknowledged any client data yet.
      */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));
@@ -307,9 +310,10 @@ final class Caller {
     }
 
     /**
-     * Checks that this connection times out after the given time and no sooner. The data path triggers its timeout
-     * handling by injecting an empty segment that appears to come from the client. This method runs the data path on
-     * that segment, and returns the result for the caller to check.
+     * Advances the clock, and checks that the connection's timer fires after {@code seconds} and no sooner. The timer
+     * injects an empty client segment to wake up the data path.
+     *
+     * @return the result of running the data path on that segment
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

@@ -69,8 +69,8 @@ record ClientSocket(Story story, Mode mode) {
     }
 
     /**
-     * Checks the number of per-datagram records in the flow table. Only the NAT modes create these records. Also checks
-     * that the table has no half-open or established flow.
+     * Asserts that the flow table has {@code count} records in state PER_DATAGRAM, and no half-open or established
+     * flow. With direct server return, no records are expected.
      */
     void hasRecords(int count) {
         DataPathTables tables = story.path().tables();

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void a_change_of_the_close_flags_is_reported_to_peers_only_once() {
+    void each_change_of_the_fin_and_rst_flags_of_a_flow_is_reported_to_peers_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -91,8 +91,8 @@ class ClosedElsewhereTest extends SurroundedTest {
         runReplicating(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            // The local connection is new, but peerFlow() returns a flow that is 100 seconds old. The first report must
-            // therefore be about an earlier connection from the same client port, so this node ignores its FIN.
+            // The node must ignore the FIN in this report. The reported flow is 100 seconds older than the local one,
+            // so it is an earlier connection from the same client port.
             report(story, peerFlow(story), TARGET_FIN);
             assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
             report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
@@ -116,7 +116,8 @@ class ClosedElsewhereTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_is_probed_if_its_replica_arrives_after_the_client_closed(Family family) {
-        // This node sees the client's FIN or RST first. When the replica arrives, the node takes the flow over.
+        // The client's FIN or RST reaches this node before the peer has replicated the flow. The node must take over
+        // the flow as soon as the replica arrives.
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -162,7 +163,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_connection_is_reset_if_a_peer_reports_that_it_was_deleted(Family family) {
-        // This holds even right after this node has taken the connection over.
+        // Test both cases: the peer still owns the connection, or this node has just taken it over.
         for (boolean isPromoted : new boolean[] {false, true}) {
             runReplicating(family, story -> {
                 Packet data = story.tcp(CLIENT, VIP, ACK);
@@ -206,11 +207,11 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_peer_can_report_fins_for_a_dsr_flow_even_after_a_takeover() {
+    void a_fin_reported_by_a_peer_is_recorded_even_after_this_node_took_over_the_dsr_flow() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 
-            // This report is about an earlier connection from the same port.
+            // The node must ignore these FINs. The reported flow is too old to be the current connection.
             report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
             assertFlow(story, State.ESTABLISHED, 0);
 
@@ -221,7 +222,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_peer_can_report_the_fin_that_closes_a_full_nat_flow(Family family) {
+    void a_half_closed_full_nat_flow_closes_when_a_peer_reports_the_second_fin(Family family) {
         // This node takes the flow over after the client's FIN. Then the peer reports the target's FIN.
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);

@@ -130,7 +130,9 @@ class CompletenessTest {
         return hook != Hook.EGRESS || !NOT_AT_EGRESS.containsKey(reason);
     }
 
-    /** Whether a test case covers the reason code. A test case that expects no reason code covers NONE. */
+    /**
+     * Whether any test case covers this reason code. Reason.NONE is covered by test cases with an empty set of reasons.
+     */
     private static boolean hasRow(Reason reason, Family family, Hook hook) {
         return Rows.all().stream()
                 .filter(row -> row.families().contains(family) && row.hooks().contains(hook))

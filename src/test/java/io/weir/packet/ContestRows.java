@@ -157,9 +157,9 @@ final class ContestRows {
     }
 
     /**
-     * Opens the connection {@code next} while the target still considers the connection {@code earlier} open. The
-     * target therefore answers the new SYN with a challenge ACK (RFC 5961 section 4.2). Expects the data path to reset
-     * {@code earlier}, and to resend the SYN immediately.
+     * Opens {@code next} on the same ports as {@code earlier}, which the target still considers open. The target
+     * answers the SYN with a challenge ACK (RFC 5961 section 4.2). The data path must then reset {@code earlier} and
+     * resend the SYN immediately.
      */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);

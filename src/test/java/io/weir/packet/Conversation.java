@@ -25,8 +25,8 @@ final class Conversation {
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
     /**
-     * The part of the path on which a packet is in flight. FED is for packets that the data path generates and injects
-     * into its own input. The data path then processes them like packets from the client.
+     * The leg of the path on which a packet is travelling. FED means that the data path has generated the packet and
+     * injected it at ingress, as if the client had sent it.
      */
     enum Leg {
         FROM_CLIENT,
@@ -117,8 +117,8 @@ final class Conversation {
     }
 
     /**
-     * Advances the clock and runs the data path's SNI timer. That timer serves all connections, so call this only when
-     * no other connection has a timeout pending.
+     * Advances the clock and runs the timer for SNI routing. All connections share that timer, so no other connection
+     * may have a timeout pending.
      */
     void later(double seconds) {
         settle(Leg.FED);

@@ -47,7 +47,10 @@ final class CounterReader {
         return new Counters(reasons, targets, connections(targets), tables.flowCount());
     }
 
-    /** Reads the counters of all targets. A packet changes few of them, so only the changed ones are decoded again. */
+    /**
+     * Reads the counters of all targets. To save time, a target's counters are decoded only if their bytes have
+     * changed.
+     */
     private Map<Integer, Map<Counters.Count, Long>> targetCounters() {
         BpfMap map = objects.map(MapShape.TARGET_COUNTERS);
         TargetArrays.read(map, (value, target) -> {
@@ -75,8 +78,8 @@ final class CounterReader {
     }
 
     /**
-     * Returns the number of connections opened so far, by proxy and target. Reading the BPF map is slow, so the result
-     * is cached. The map is read again only if the sum of the connection counters in {@code targets} has changed.
+     * Returns the number of connections opened so far for each pair of proxy and target. Reading the BPF map is slow,
+     * so the result is cached until the total connection count in {@code targets} changes.
      */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()

@@ -17,9 +17,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Test cases for translating ICMP errors between IPv4 and IPv6, following RFC 7915 sections 4.2 and 5.2. Each case runs
- * once with an IPv4 client and once with an IPv6 client. Each kind of error is thus tested both on its way to a client
- * and on its way to a target. A reported IPv6 MTU below 1,280 counts as 1,280 (RFC 8201 section 4).
+ * Test cases for translating ICMP errors between IPv4 and IPv6 (RFC 7915 sections 4.2 and 5.2). Each case runs once
+ * with an IPv4 client and once with an IPv6 client.
+ *
+ * <p>If an ICMPv6 error reports an MTU below 1,280, the data path uses 1,280 (RFC 8201 section 4).
  */
 final class CrossFamilyIcmpRows {
 
@@ -33,9 +34,8 @@ final class CrossFamilyIcmpRows {
     private static final int NONE = -1;
 
     /**
-     * Translates the pointer of an ICMP "parameter problem" error (RFC 7915 figure 3). The index is an offset in the
-     * IPv4 header, and the value is the matching offset in the IPv6 header. The last index is just past the IPv4
-     * header.
+     * Maps each byte offset in the IPv4 header to the matching offset in the IPv6 header (RFC 7915 figure 3). ICMP
+     * "parameter problem" errors contain such offsets. The last entry tests an offset beyond the IPv4 header.
      */
     private static final int[] POINTERS_TO_V6 = {
         0, 1, 4, 4, NONE, NONE, NONE, NONE, 7, 6, NONE, NONE, 8, 8, 8, 8, 24, 24, 24, 24, NONE
@@ -219,8 +219,8 @@ final class CrossFamilyIcmpRows {
     }
 
     /**
-     * Sends {@code error}, which must come from {@link #tooBig}. Asserts that the other end of the connection receives
-     * the translated error, with {@code original} as the quoted packet.
+     * Sends an ICMP error that was built by {@link #tooBig}. Asserts that the other end of the connection receives a
+     * translated error that quotes {@code original}.
      */
     static void passes(End end, Packet error, Packet original, int quoted) {
         Header header = end.family() == Family.V4 ? new Header(2, 0, 1320) : new Header(3, 4, 1280);

@@ -168,8 +168,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, it swaps the last two 32-bit words, so the result has the same hash as the
-     * original. Flow records store that hash, so this tests a hash collision.
+     * Returns a different address. For IPv6, the result has the last two 32-bit words swapped, which causes a collision
+     * in the address hash that flow records store.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

@@ -53,8 +53,9 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
     }
 
     /**
-     * Changes a target group so that IPv4 clients go to the targets' IPv6 addresses, or the reverse. The parameter
-     * {@code clients} is the address family of the clients.
+     * Makes a target group translate between IPv4 and IPv6.
+     *
+     * @param clients the clients' address family; the targets use the other family
      */
     static Setup sending(Setup setup, Family clients, int group) {
         return setup.withSlots(new Slice(group, clients), setup.slots().get(new Slice(group, other(clients))));
@@ -123,8 +124,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
     }
 
     /**
-     * One end of the connection: the client or the target. Some translation rules depend only on a packet's address
-     * family, not on its direction. This record lets a test check them from either end with the same code.
+     * One end of the connection: the client or the target. It lets the same test code send packets in either direction.
      */
     record End(Crossing connection, boolean isClient) {
 
@@ -173,7 +173,10 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             arrives(sends(packet), packet, translated(packet));
         }
 
-        /** Expects the traffic counters to count {@code packet}, and the other end to receive {@code expected}. */
+        /**
+         * Asserts that {@code packet} is counted, and that it arrives at the other end of the connection as {@code
+         * expected}.
+         */
         void arrives(Step step, Packet packet, Packet expected) {
             boolean hasRandomIdentification = expected.family() == Family.V4
                     && expected.mayFragment()

@@ -121,8 +121,7 @@ public final class DataPath implements AutoCloseable {
     /**
      * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
      *
-     * @param limit the new limit, which must fit in the tables. Their capacity is the initial limit or
-     *     {@link Row#ROOMY}, whichever is larger
+     * @param limit the new limit; at most the tables' capacity, which is max(initial limit, {@link Row#ROOMY})
      */
     public void resize(int limit) {
         if (limit != room) {
@@ -185,7 +184,10 @@ public final class DataPath implements AutoCloseable {
         work.join();
     }
 
-    /** Writes a configuration to the maps and sets the forwarding modes, which also apply to later configurations. */
+    /**
+     * Writes a configuration and the forwarding modes to the BPF maps. The modes stay in effect for later
+     * configurations.
+     */
     public void install(Setup setup, Modes wanted) {
         boolean isFirst = modes.equals(Modes.NONE) && !wanted.equals(Modes.NONE);
         modes = wanted;
@@ -271,9 +273,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Stops simulating a NIC that supplies each packet's checksum (CHECKSUM_COMPLETE). Use this if the BPF programs
-     * resize packets. The kernel does not update that checksum after a resize, so BPF_PROG_TEST_RUN would find it wrong
-     * and fail.
+     * Turns off the simulation of NIC checksum offload (CHECKSUM_COMPLETE). Tests that resize packets need this: a
+     * resize leaves the offloaded checksum stale, which makes BPF_PROG_TEST_RUN fail.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;

@@ -43,8 +43,8 @@ public final class DataPathTables implements AutoCloseable {
             """);
 
     /**
-     * The data path may store a flow in any of 16 neighbouring buckets. So this class reads at least 16 buckets, even
-     * if a test has configured fewer.
+     * The minimum number of flow table buckets to read. Even if a test configures fewer buckets, the data path may
+     * store a flow in any of 16 neighbouring ones.
      */
     private static final int NEIGHBOURS = 16;
 
@@ -178,15 +178,16 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP
                 && !TablesDecoder.isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            // In a UDP flow, this field holds the time at which the target's availability was last checked.
+            // UDP flows reuse the ACKNOWLEDGMENT field for a timestamp: when the target's availability was last
+            // checked.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
         earlier(FlowAbi.Flow.LAYOUT.field("hop_checked"), flow, jiffies / MOMENT);
     }
 
     /**
-     * Runs {@code work} while the timer that removes expired flows is paused. {@code work} reads whole buckets of the
-     * flow table and writes them back. Without the pause, it could write back a flow that the timer had just removed.
+     * Runs {@code work} while flow expiry is paused. Otherwise {@code work} could restore a flow that has just expired,
+     * because it reads whole buckets of the flow table and writes them back.
      */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
@@ -264,8 +265,10 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Refills a token bucket as if time had passed. The bucket is stored as the time at which it will be full ({@code
-     * fullAt}), so refilling subtracts {@code by} from that time.
+     * Refills a token bucket as if time had passed.
+     *
+     * @param fullAt the bucket's state, which is the time at which it will be full
+     * @param by the elapsed time to simulate
      */
     private static void fuller(MemorySegment fullAt, long by) {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));

@@ -27,7 +27,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Test cases for direct server return, by MAC address and by tunnel. The data path sees only the client's packets. */
+/**
+ * Test cases for direct server return, with MAC rewriting and with tunnels. The data path sees only the client's
+ * packets.
+ */
 final class DirectReturnRows {
 
     private DirectReturnRows() {}
@@ -150,8 +153,7 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            // Simulate a flow table with room for four flows. Its high watermark (the "nearly full"
-                            // level) is then 3.
+                            // Make the flow table count as nearly full once it holds three flows.
                             story.node(setup -> setup.withHighWatermark(3));
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);

@@ -22,8 +22,8 @@ import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /**
- * Test cases in which a new connection uses the same client address and port as a connection that the target already
- * has. The older connection either went through Weir, or goes directly to the target.
+ * Test cases for port collisions: a client connects from a port that already has a connection to the same target. That
+ * older connection either goes through Weir or bypasses it.
  */
 final class DirectRows {
 

@@ -44,7 +44,7 @@ record DirectWay(DirectReturn way, boolean crosses) {
         return setup.withSlots(new Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
     }
 
-    /** Returns a copy of a replicated flow that uses this variant of direct server return, with the given target. */
+    /** Returns a copy of {@code flow} that is forwarded to {@code target} by this variant of direct server return. */
     FlowRecord of(FlowRecord flow, Role target) {
         Endpoint place =
                 new Endpoint(target.address(outer(flow.vip().address().family())), Optional.empty(), target.port());

@@ -59,8 +59,9 @@ public final class Dissector {
     }
 
     /**
-     * Parses an IPv4 header. {@code inside} is a label: "quoted " for the packet inside an ICMP error, and otherwise
-     * empty. The packet inside an ICMP error may be truncated.
+     * Parses an IPv4 header. A packet that is quoted in an ICMP error may be truncated.
+     *
+     * @param inside a prefix for the output: "quoted " for a quoted packet, and otherwise empty
      */
     private void ipv4(int at, int end, String inside) {
         int header = (u8(at) & 15) * 4;

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases in which this host is the server or the client of a connection that another node forwards. The server on
- * this host is OWN_TARGET.
+ * Test cases in which another node load-balances a connection, and this host is one of its endpoints. This host acts
+ * either as the client or as the backend (OWN_TARGET).
  */
 final class EndpointRows {
 

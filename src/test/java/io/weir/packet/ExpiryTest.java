@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The SYN ends no flow. The call ending(TARGET) expects a counter change that the expiry timer has made
-            // since the previous packet: CLIENT's idle flow no longer counts as active.
+            // ending(TARGET) expects one active flow less on TARGET. The expiry timer above caused that decrease, but
+            // the test only checks the counters with this next packet.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -193,8 +193,9 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closed_flows_and_replaced_flows_expire_early(Family family) {
-        // The target resets two flows, and a new SYN replaces one of them. Each flow must count as ended only once.
+    void flows_that_the_target_has_reset_expire_early(Family family) {
+        // The target resets two flows. One of the clients then reconnects from the same port. Each reset flow must be
+        // counted as ended only once.
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -218,8 +219,8 @@ class ExpiryTest extends SurroundedTest {
     }
 
     /**
-     * Timestamps are 32-bit jiffies, which wrap around after 49 days. So subtracting two timestamps would give a wrong
-     * age for a flow that is more than about 25 days old.
+     * Timestamps are 32-bit jiffies, which wrap around after 49 days. A signed difference of two timestamps overflows
+     * after about 25 days.
      */
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -236,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // An RST counts as a failure of the target only in the flow's first second. This flow is old, so its RST
-            // must not count. An age that has wrapped around would make the flow look new.
+            // This RST must not count as a target failure, because only an RST in a flow's first second does. If the
+            // flow's age had wrapped around, the RST would be counted.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -347,7 +348,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_answered_on_the_wrong_interface_does_not_count_as_a_timeout(Family family) {
+    void a_syn_ack_on_the_wrong_interface_is_not_counted_as_a_handshake_timeout(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);

@@ -28,8 +28,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Test cases that common traffic stays in the XDP fast path. The slow path sends the same packets, so the other test
- * cases would not notice if the fast path stopped working. Each case first sends packets that cache the next hop.
+ * Checks that common traffic takes the XDP fast path. Other tests would not notice a fallback to the slow path, because
+ * both paths produce the same packets. Each case first warms up the next-hop cache.
  */
 final class FastPathRows {
 
@@ -159,7 +159,7 @@ final class FastPathRows {
         });
     }
 
-    /** Damages a valid packet in several ways. XDP must pass each copy on unchanged. */
+    /** Makes several invalid copies of a valid packet. XDP must pass each copy to the kernel unchanged. */
     private static void assertInvalidCopiesPass(Story story, Side side, Packet valid) {
         shareNextHops(story.path().objects().map(MapShape.TARGET_COUNTERS));
         byte[] truncated = Arrays.copyOf(valid.frame(), valid.frame().length - 1);
@@ -180,7 +180,10 @@ final class FastPathRows {
                 .isFalse();
     }
 
-    /** Only the slow path writes the field "rewrite" of the per-CPU scratch memory, so a change there reveals it. */
+    /**
+     * Whether any of the packets takes the slow path. This method watches the field "rewrite" of the per-CPU scratch
+     * memory, which only the slow path writes.
+     */
     private static boolean usesSlowPath(Story story, Runnable packets) {
         shareNextHops(story.path().objects().map(MapShape.TARGET_COUNTERS));
         BpfMap scratch = story.path().objects().map(MapShape.SCRATCH);
@@ -193,7 +196,10 @@ final class FastPathRows {
         }
     }
 
-    /** Copies each target's newest cached next hop to all CPUs, because this thread may move to another CPU. */
+    /**
+     * Copies each target's most recently cached next hop to all CPUs. The cache is per CPU, and the test thread may
+     * move between CPUs.
+     */
     private static void shareNextHops(BpfMap counters) {
         TargetArrays.rewrite(
                 counters,

@@ -165,11 +165,10 @@ class FlowRaceTest extends SurroundedTest {
     }
 
     /**
-     * Lets two threads send SYNs into the same empty bucket of the flow table, and repeats this for many rounds.
-     * Returns a histogram: each key is a count of half-open flows, and its value is how many rounds ended with that
-     * count.
+     * Runs many rounds in which two threads send SYNs into one empty bucket of the flow table.
      *
-     * @param apart the difference between the first client ports of the two threads; 0 makes both send the same SYNs
+     * @param apart the offset between the two threads' client ports; with 0, both send the same SYNs
+     * @return a histogram of the number of half-open flows after each round
      */
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         Map<Long, Integer> rounds = new TreeMap<>();
@@ -200,7 +199,7 @@ class FlowRaceTest extends SurroundedTest {
         sendTogether(path, syns, ready);
     }
 
-    /** Sends the frames in lockstep with a second thread, so that the two threads' packets race if each has a CPU. */
+    /** Sends the frames in lockstep with a second thread, to provoke races between two CPUs. */
     private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < frames.size(); i++) {

@@ -257,11 +257,10 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case in which the data path passes both requests and replies to the kernel's stack. Requests are
-     * passed with NAT applied, and replies without NAT.
+     * Returns a test case for packets that the data path must leave to the kernel's stack.
      *
-     * <p>NAT would change a reply's source address to the VIP, which is a local address. The kernel would then drop the
-     * reply, because it rejects incoming packets that have a local source address.
+     * <p>Requests are translated first, but replies are not. A translated reply would have the VIP as its source, and
+     * the kernel drops incoming packets that have a local source address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

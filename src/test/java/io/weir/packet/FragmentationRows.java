@@ -29,7 +29,7 @@ final class FragmentationRows {
     /** The payload size of an IPv6 fragment: the minimum MTU, less the IPv6 header and the fragment header. */
     private static final int IPV6_PIECE = 1280 - 40 - 8;
 
-    /** The size of the marker at the start of skb->cb. The data path marks a packet while it is fragmenting it. */
+    /** The size of a marker at the start of skb->cb. The marker identifies packets that are being fragmented. */
     private static final int MARK_BYTES = 8;
 
     private FragmentationRows() {}
@@ -243,8 +243,7 @@ final class FragmentationRows {
     /**
      * Sends {@code packet}, and expects it to arrive as translated fragments.
      *
-     * @param datagram the packet from which the expected fragments are computed. It differs from {@code packet} if Weir
-     *     must add a UDP checksum.
+     * @param datagram the same packet, but with the UDP checksum filled in if Weir must add one
      */
     private static void isSplit(End end, Packet packet, Packet datagram) {
         List<Packet> pieces = datagram.pieces(IPV6_PIECE);
@@ -258,11 +257,10 @@ final class FragmentationRows {
     }
 
     /**
-     * Sends a packet that must be split into {@code fragments} fragments. Calls {@code check} to verify each fragment.
+     * Sends an oversized packet, and calls {@code check} for each of the expected fragments.
      *
-     * <p>To fragment a packet, the data path injects a copy at ingress for each fragment. Under BPF_PROG_TEST_RUN,
-     * injected packets never reach the program. This method therefore runs the program on each copy explicitly. It
-     * passes skb->cb on from each run to the next.
+     * <p>In production, the data path reinjects the packet at ingress once per fragment. That does not work under
+     * BPF_PROG_TEST_RUN, so this method runs the program once per fragment and preserves skb->cb between the runs.
      */
     static void split(Story story, Side side, Packet packet, int fragments, ObjIntConsumer<Step> check) {
         DataPath path = story.path();

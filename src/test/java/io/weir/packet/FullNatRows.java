@@ -168,9 +168,8 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // In this hairpin case, client and target have the same address. The test helper class "Step"
-                    // therefore treats this reply as a request. Move the expected counts from the request counters to
-                    // the reply counters.
+                    // Correct the expected counters, so that this SYN-ACK counts as a reply. The test helper mistakes
+                    // it for a request, because the client and the target have the same address here.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -118,8 +118,8 @@ final class GuardRows {
                             protect(story);
                             story.client(toPort(story.syn(NEAR_LINK_TARGET, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
-                            // The source is the address of a target that is behind another interface, so this packet
-                            // must be forged.
+                            // This packet is forged: it has a target's source address, but arrives on the clients'
+                            // interface.
                             story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH))
                                     .dropped(Reason.PROTECTED);
                         })

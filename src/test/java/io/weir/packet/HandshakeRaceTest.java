@@ -20,9 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race in which two CPUs process duplicates of a handshake's SYN-ACK and ACK at the same time. The first CPU
- * runs XDP, whose fast path reads the flow record without locking. The second runs either XDP or TC, which has no fast
- * path.
+ * Tests a race in which two CPUs process copies of the same SYN-ACK and ACK. One CPU runs the XDP program, whose fast
+ * path reads flow records without a lock. The other CPU runs either the XDP or the TC program.
  */
 @KernelTest
 class HandshakeRaceTest extends SurroundedTest {
@@ -30,9 +29,8 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports. Each port has one flow. The test's flow table has a single bucket, so the number must
-     * be small: all flows must fit into that bucket, even with IPv6. The bucket also needs room for one extra record,
-     * which a duplicate packet may create.
+     * The number of client ports, each with one flow. It is small because the test's flow table has only one bucket.
+     * That bucket must hold all flows, even with IPv6, plus one record for a duplicate packet.
      */
     private static final int PORTS = 7;
 

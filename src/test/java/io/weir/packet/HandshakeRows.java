@@ -26,7 +26,8 @@ import java.util.stream.IntStream;
 final class HandshakeRows {
 
     /**
-     * A client's ACK completes the handshake only if it is at most this far past the target's initial sequence number.
+     * The maximum distance from the target's initial sequence number to the client's ACK number. An ACK beyond it does
+     * not complete the handshake.
      */
     private static final int WINDOW = 65536;
 

@@ -26,8 +26,8 @@ abstract class HelloFixture extends SurroundedTest {
     }
 
     /**
-     * Returns the next client port. On every 100th call, checks that no connection is left waiting and clears the
-     * flows.
+     * Returns an unused client port. Every 100th call also asserts that no handshake is pending, and empties the flow
+     * table.
      */
     int nextPort() {
         if (++connections % 100 == 0) {

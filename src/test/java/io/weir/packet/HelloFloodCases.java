@@ -12,14 +12,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how SNI routing withstands floods: its SYN cookies, and evictions from the table of waiting connections. These
- * tests run on the data path of {@link HelloTest}.
+ * Tests SNI routing under floods. Covers SYN cookies, and the eviction of connections whose ClientHello is pending.
+ * These tests run as part of {@link HelloTest}.
  */
 abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
-        // The flood must also create no state: no half-open flows, and no connections that wait for a ClientHello.
+        // Also checks that the flood creates no half-open flows and occupies no ClientHello buffers.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();
@@ -43,7 +43,7 @@ abstract class HelloFloodCases extends HelloFixture {
         });
     }
 
-    /** Each eviction is counted. */
+    /** Also checks that the counter of evictions is correct. */
     @Test
     void the_oldest_connections_are_evicted_when_the_table_of_client_hellos_is_full() {
         times(1, random -> {
@@ -72,7 +72,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void an_evicted_connection_is_reset_if_it_sends_only_the_rest_of_its_client_hello() {
+    void a_connection_evicted_in_mid_client_hello_is_reset_when_the_remaining_bytes_arrive() {
         // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
         // only if the client resends the whole ClientHello.
         times(1, random -> {
@@ -97,8 +97,8 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     /**
-     * Sends part of a ClientHello, and runs the given action. Afterwards, evicts this connection by filling the table
-     * of connections that wait for a ClientHello.
+     * Opens a connection, sends part of its ClientHello, and runs {@code then}. Finally evicts the connection by
+     * filling the table of pending ClientHellos.
      */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {
         path.hellos().clear();
@@ -138,7 +138,7 @@ abstract class HelloFloodCases extends HelloFixture {
     void a_syn_cookie_stays_valid_for_the_whole_client_hello_timeout() {
         times(1, random -> {
             Caller caller = new Caller(story);
-            path.hellos().configure(8 * 32_000, true); // set the ClientHello timeout to 8 default SYN cookie periods
+            path.hellos().configure(8 * 32_000, true); // timeout: 8 SYN cookie periods of 32 s each
             path.hellos().enterPeriod(800);
             caller.getsCookie();
             path.hellos().enterPeriod(808);

@@ -63,9 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path is allowed to connect to a target now. Normally it must wait until {@link #mustCall} is
-     * true. But if the client will get the default target anyway, the data path may connect as soon as the first byte
-     * arrives.
+     * Whether the data path may connect to a target now. It may if {@link #mustCall} is true. A connection that is
+     * bound for the default target may also be connected earlier, from its first byte on.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -157,8 +157,8 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s, so that the sum of the pauses is never close to a timeout. Close
-                    // to a timeout, the test's result would depend on timing.
+                    // Pause for a multiple of 0.35 s. This keeps the total time clear of all timeout values, where the
+                    // test would be flaky.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;

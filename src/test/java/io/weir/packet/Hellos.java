@@ -112,7 +112,7 @@ final class Hellos {
         return counted;
     }
 
-    /** Returns the table positions of the SNI-routed connections that have no connection to a target yet. */
+    /** Returns the table indices of the clients that SNI routing has not yet connected to a target. */
     List<Integer> waiting() {
         List<Integer> places = new ArrayList<>();
         objects.map(MapShape.HELLO_SETS).forEach((key, set) -> {
@@ -128,9 +128,8 @@ final class Hellos {
     }
 
     /**
-     * Moves the SYN cookie clock to the middle of the given period. (SYN cookies encode time as a period number.) The
-     * data path computes the period from the jiffies counter and the configured HZ. A test cannot set the jiffies
-     * counter, so this method changes HZ instead.
+     * Moves the clock to the middle of a SYN cookie period, which is the unit of time that cookies encode. The data
+     * path derives the period from jiffies and the HZ setting. Tests cannot set jiffies, so this method changes HZ.
      */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
@@ -153,7 +152,7 @@ final class Hellos {
         });
     }
 
-    /** Simulates that days have passed since a target last declined SACK, by moving that timestamp into the past. */
+    /** Backdates the timestamp "sack_seen" by this many days. It records when a target last declined SACK. */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
         // Tests use a million jiffies per second, so the number of jiffies in a day does not fit into 32 bits. Keep

@@ -6,8 +6,8 @@ public enum Hook {
     XDP(2, 1),
     INGRESS(-1, 2),
     /**
-     * The TC egress hook, which sees the replies that this host's network stack sends. It does not see the clients'
-     * packets, so tests of this hook inject those at TC ingress.
+     * The TC egress hook, which sees replies from this host's network stack. Tests of this hook still inject client
+     * packets at TC ingress.
      */
     EGRESS(-1, 2);
 
@@ -45,7 +45,7 @@ public enum Hook {
         throw new AssertionError(this + " returned " + action);
     }
 
-    /** Returns where a test must inject client packets. They are incoming packets, so EGRESS tests use INGRESS. */
+    /** Returns the hook that receives client packets. EGRESS sees no incoming packets, so it maps to INGRESS. */
     public Hook forClients() {
         return this == EGRESS ? INGRESS : this;
     }

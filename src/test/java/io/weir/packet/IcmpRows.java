@@ -130,7 +130,8 @@ final class IcmpRows {
                             .ending(TARGET)
                             .counting(OTHER_TARGET, Count.SYNS)
                             .sent(story.forwarded(syn, OTHER_TARGET));
-                    // The SYN has created a new half-open flow. An ICMP error about its SYN-ACK must match that flow.
+                    // The SYN above started a new flow to OTHER_TARGET. An ICMP error that quotes the new SYN-ACK must
+                    // go there too.
                     Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
                     Packet error = error(story, ROUTER, VIP, synAck.outOf(VIP), Integer.MAX_VALUE);
                     story.client(error)

@@ -59,8 +59,8 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            // This packet does not update the flow's last-seen time, which changes at most once a second. The
-            // connection must still get its full timeout after the packet.
+            // Send a packet too soon to update the flow's last-seen time, which changes at most once a second. The
+            // connection must nevertheless stay open for a full timeout after this packet.
             story.asks(story.tcp(CLIENT, VIP, ACK));
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
@@ -99,7 +99,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void only_tcp_connections_of_a_proxy_with_the_idle_reset_option_are_reset() {
+    void the_idle_reset_option_does_not_affect_udp_flows_or_other_proxies() {
         run(Family.V4, story -> {
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             story.pool(resetting(TIMEOUT));
@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_that_an_operator_deletes_on_a_peer_ends_even_if_it_is_active_on_this_node() {
+    void deleting_a_connection_on_a_peer_ends_it_on_this_node_even_if_it_is_active() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);
@@ -268,7 +268,7 @@ class IdleResetTest extends SurroundedTest {
         return (story.flow(client, vip, TCP).orElseThrow().flags() & TIMED_OUT) == TIMED_OUT;
     }
 
-    /** Returns the flow flags of all reported events, by the event's type. */
+    /** Reads all events from the ring buffer, and returns their flow flags grouped by event type. */
     private static Map<Integer, List<Integer>> flagsOfEvents(Story story) {
         Map<Integer, List<Integer>> flags = new HashMap<>();
         try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {

@@ -34,7 +34,9 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** A group's list of targets is stored only if its Maglev table has at least this many slots. */
+    /**
+     * The minimum size of a Maglev table. With fewer slots, the data path would not read the group's list of targets.
+     */
     private static final int LISTED = 64;
 
     /**
@@ -118,8 +120,8 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
-        // The data path uses the VIP filter to skip packets that are not addressed to a VIP. Keep the previous VIPs in
-        // the filter too. Otherwise a handshake could not finish after its listener was removed.
+        // Build the VIP filter from both the current and the previous VIPs. The data path skips packets to other
+        // addresses, and a handshake must be able to finish after its listener is removed.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -226,9 +228,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // The data path reads a group's list of targets only if the Maglev table has at least LISTED slots.
-                // Test tables are smaller, so repeat each slot: [A, B] becomes [A, A, ..., B, B, ...]. Every flow still
-                // gets the same target.
+                // Stretch the Maglev table to at least LISTED slots, or the data path would ignore the group's list of
+                // targets. [A, B] becomes [A, A, ..., B, B, ...], so every flow still gets the same target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);
@@ -336,8 +337,8 @@ final class Installation implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // If the listener has a port range, a target may use the same ports as the listener. So also mark each
-                // port as a target port. The PORT_TARGET_* bit is two bits above the PORT_LISTENER_* bit.
+                // For a port range, also mark each port as a target port, because targets may use the listener's ports.
+                // Shifting left by 2 turns a PORT_LISTENER_* bit into its PORT_TARGET_* bit.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

@@ -72,8 +72,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Returns the test cases for a packet of an unknown connection, on a node with a peer and on a node without one.
-     * Use this only for listeners that must see a connection's SYN in order to forward the connection.
+     * Returns two test cases for a packet of an unknown connection. A standalone node resets the connection, while a
+     * node with a peer waits for a replica.
+     *
+     * @param configure sets up a listener that cannot forward a connection without having seen its SYN
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
@@ -111,8 +113,8 @@ final class LateReplicaRows {
     }
 
     /**
-     * Runs {@code work} as if this node had never had a peer. An earlier test case may have registered a peer in the
-     * shared data path, so this method temporarily clears the first peer's entry.
+     * Runs {@code work} with the peer's entry temporarily cleared from the BPF map. Test cases share one data path, so
+     * an earlier case may have registered a peer.
      */
     private static void withoutPeers(Story story, Runnable work) {
         BpfMap peers = story.path().objects().map(MapShape.SHADOW_OWNERS);
@@ -126,13 +128,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and sets the age of every entry in the map "failure_marks".
+     * Enables replication, and sets the age of all entries in the map "failure_marks". That map tracks unknown
+     * connections while they wait up to one second for a replica from a peer.
      *
-     * <p>When a packet of an unknown connection arrives, the data path waits one second for a peer to replicate that
-     * connection. It records the start of the wait in a free entry of that map. An entry is free if it is older than
-     * one second.
-     *
-     * @param ageSeconds the age of the entries. With 0, no entry is free, which simulates a full map
+     * @param ageSeconds the age to set. Entries older than one second are free, so 0 simulates a full map
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

@@ -178,13 +178,11 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK. So the client probably already has a direct
-                            // connection to TARGET from this port. The new connection through the VIP would collide
-                            // with the direct one.
+                            // TARGET sent data instead of a SYN-ACK, which suggests that this client port is already
+                            // connected directly to TARGET.
                             //
-                            // The client now retransmits its SYN twice. The first SYN still goes to TARGET, because
-                            // there is no other target, and the direct connection may have ended. Then OTHER_TARGET is
-                            // added, and the second SYN goes there.
+                            // A retransmitted SYN should therefore go to another target. While there is no other
+                            // target, the SYN still goes to TARGET, in case the direct connection has ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

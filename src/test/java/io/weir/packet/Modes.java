@@ -88,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // The data path has a filter that quickly skips packets that are not addressed to a VIP. Disable the
-            // filter, because it could also skip the replies that are addressed to a NAT source address.
+            // Disable the VIP filter, which skips packets that are not addressed to a VIP. It could wrongly skip
+            // replies to a NAT source address.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

@@ -15,8 +15,8 @@ import java.util.Map;
 final class OfferRows {
 
     /**
-     * The TCP options of a SYN-ACK that has only the MSS option. A Linux server sends such a SYN-ACK when it uses SYN
-     * cookies and the SYN had no timestamps.
+     * TCP options with only an MSS. A Linux server that uses SYN cookies replies with these if the SYN had no
+     * timestamps.
      */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 

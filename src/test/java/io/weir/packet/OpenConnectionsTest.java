@@ -109,8 +109,8 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     /**
-     * The counter struct of a target has room for the traffic of two proxies. The traffic of further proxies is counted
-     * in a separate hash map. The test uses three proxies to cover both places.
+     * Uses three proxies, because a target's counter struct has room for only two. The third proxy is counted in an
+     * overflow hash map.
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
@@ -145,8 +145,8 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     /**
-     * The counter struct of a target has room for the counts of two proxies. The counts of further proxies are kept in
-     * a separate hash map. The test uses three proxies to cover both places.
+     * Uses three proxies, because a target's counter struct has room for only two. The third proxy is counted in an
+     * overflow hash map.
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})

@@ -290,7 +290,7 @@ public record Packet(
         return toward(role.address(family()), role.port());
     }
 
-    /** Returns a copy with this source IP address and port. The MAC addresses ("to" and "from") are unchanged. */
+    /** Returns a copy with this source IP address and port. The MAC addresses are unchanged. */
     public Packet outOf(IpAddress address, int port) {
         return new Packet(
                 to,
@@ -317,7 +317,11 @@ public record Packet(
         return with(next.nextHop().mac(), out.mac()).withHops(hops - 1);
     }
 
-    /** Splits the datagram into fragments with at most this many payload bytes, which must be a multiple of 8. */
+    /**
+     * Splits the datagram into fragments.
+     *
+     * @param bytes the maximum payload size of a fragment; must be a multiple of 8
+     */
     public List<Packet> pieces(int bytes) {
         byte[] whole = transport.bytes(source, destination);
         List<Packet> pieces = new ArrayList<>();

@@ -61,9 +61,8 @@ final class PerDatagramFeatureRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // The fast path learns about a :per-datagram listener only when a first datagram reaches
-                            // that listener. Send such a datagram now. Use another client port, so that the existing
-                            // flow is not affected.
+                            // Send one datagram to activate the fast path for the :per-datagram listener. Use another
+                            // client port, so that the existing flow is not affected.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -187,9 +186,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // Once the flow record is 0.25 s old, the next datagram takes the slow path and renews it. With
-                        // a pause of 0.2 s, every second datagram takes the slow path, and the others take the fast
-                        // path.
+                        // Pause for 0.2 s, so that the datagrams alternate between the fast path and the slow path. The
+                        // slow path runs whenever the flow record has not been refreshed for 0.25 s.
                         story.later(0.2);
                     }
                 }),

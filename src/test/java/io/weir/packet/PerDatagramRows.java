@@ -80,9 +80,9 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // A datagram takes the slow path if its target's flow record is at least 0.25 s old.
-                        // OTHER_TARGET gets one datagram in ten. With this pause, that is one every 0.4 s on average,
-                        // so its datagrams often take the slow path. Most datagrams to TARGET take the fast path.
+                        // Pause, so that OTHER_TARGET gets a datagram only about every 0.4 s. Its datagrams then often
+                        // take the slow path, which handles flow records older than 0.25 s. The busier TARGET mostly
+                        // stays on the fast path.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);

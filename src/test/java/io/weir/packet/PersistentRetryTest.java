@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests which target gets the retried SYNs when session persistence pins a client to a target that does not answer. */
+/** Tests where SYNs are retried when session persistence has pinned the client to an unresponsive target. */
 @KernelTest
 class PersistentRetryTest extends SurroundedTest {
 

@@ -78,7 +78,8 @@ final class PoolRows {
                     pool(story, LEAST, TARGET);
                     int idle = Setup.index(TARGET, story.family());
                     for (int position = 0; position < 20; position++) {
-                        // The data path compares the targets in the order of their indices.
+                        // Choose 20 consecutive target indices, with the idle target at the given position. The data
+                        // path scans the targets in index order.
                         int first = idle - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

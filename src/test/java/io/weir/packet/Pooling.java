@@ -132,8 +132,10 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears the load balancing state in the BPF maps. A test calls this before it switches to the options {@code
-     * next}. If {@code next} is {@link #NONE}, the data path ignores some of the maps, so those are not cleared.
+     * Clears the load balancing state in the BPF maps before a test changes the options.
+     *
+     * @param next the new options; with {@link #NONE}, only the persistence entries and the targets' loads need
+     *     clearing
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));
@@ -145,8 +147,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears all load balancing state except the session persistence entries. A test can then be sure that a client
-     * which returns to the same server does so because of persistence.
+     * Clears all load balancing state except session persistence. Afterwards, only persistence can tie a client to its
+     * previous target.
      */
     static void forgetAllButClients(BpfObjects objects) {
         Stream.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)

@@ -24,9 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Test cases in which a peer has replicated a flow to this node, and this node then receives a packet of that flow for
- * the first time. The configuration sends new flows to OTHER_TARGET. So if the node ignored the replica, the packet
- * would go to OTHER_TARGET and the test would fail.
+ * Test cases for the first packet that this node receives on a flow replicated from a peer. The packet must go to the
+ * replica's target. New flows go to a different target, so the tests notice if the replica is ignored.
  */
 final class PromotionRows {
 
@@ -217,7 +216,8 @@ final class PromotionRows {
                             story.handshake();
                             story.later(5);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
-                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP); // must not replace the closing flow
+                            // the local flow must win over this replica
+                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP);
                             story.asks(story.tcp(CLIENT, VIP, ACK));
                         })
                         .everywhere());

@@ -26,10 +26,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes, which protect targets that expect the PROXY protocol. After a target has closed its
- * socket, a client's packet could open a new connection to it. That connection would lack Weir's PROXY header. So if
- * the socket may be closed, the data path replaces the client's packet with a guard probe. The probe is an empty
- * SYN-ACK that tests whether the target still has the old connection.
+ * Test cases for guard probes. A guard probe is an empty SYN-ACK that checks whether a target still has a connection.
+ *
+ * <p>If the target may have closed its socket, the data path sends a probe instead of the client's packet. The client's
+ * packet could otherwise open a new connection that lacks Weir's PROXY header.
  */
 final class ProxyGuardRows {
 

@@ -24,7 +24,9 @@ final class ProxyHeader {
     }
 
     /**
-     * Builds a version 2 header for IPv4 with one TLV field. {@code value} is the length of the field's data in bytes.
+     * Builds a version 2 header for IPv4 with one TLV.
+     *
+     * @param value the length of the TLV's value, in bytes
      */
     static byte[] v2(int value) {
         return ByteBuffer.allocate(V2_FIXED_BYTES + 15 + value)
@@ -38,7 +40,7 @@ final class ProxyHeader {
                 .array();
     }
 
-    /** Returns the bytes after a complete header, or the whole stream if it has no such header. */
+    /** Strips a leading PROXY header from the stream. If there is no complete header, returns the stream unchanged. */
     static byte[] skipped(byte[] stream) {
         String text = new String(stream, ISO_8859_1);
         int end = 0;

@@ -49,9 +49,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The number of jiffies that the data path treats as one second in tests. The kernel really counts at most 1,000
-     * jiffies per second, so the data path's clock runs at least 1,000 times too slowly. As a result, no flow times out
-     * by accident. A test that needs a timeout must age its flows explicitly.
+     * The jiffies per second that tests configure. The kernel's real rate is at most 1,000, so timeouts take at least
+     * 1,000 times longer and never fire by accident. Tests age their flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

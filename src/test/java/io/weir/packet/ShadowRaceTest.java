@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race on flows that were replicated from a peer. Incoming packets turn these flows into local flows. At the
- * same time, user space adds, removes and takes over the same flows.
+ * Tests a race between packets and user space on flows that a peer has replicated. Packets turn the replicas into local
+ * flows, while user space adds, removes and takes over the same replicas.
  */
 @KernelTest
 class ShadowRaceTest extends SurroundedTest {
@@ -65,8 +65,9 @@ class ShadowRaceTest extends SurroundedTest {
     }
 
     /**
-     * Keeps sending TCP segments on all flows, as the client or as the target. Stops when {@code told} is set, which
-     * means that all replicated flows have been added.
+     * Sends TCP segments on all flows in a loop, as the client or as the target.
+     *
+     * @param told set to true when replication has finished; this ends the loop
      */
     private static void send(DataPath path, Family family, boolean byClient, AtomicBoolean told) {
         List<byte[]> frames = new ArrayList<>();
@@ -90,8 +91,8 @@ class ShadowRaceTest extends SurroundedTest {
     }
 
     /**
-     * Adds connections as if a peer had replicated them. Each replica conflicts with an older local connection from the
-     * same client port. The replica replaces the local connection if their targets differ.
+     * Randomly adds, removes and takes over replicas of peers' flows. A new replica replaces a local flow from the same
+     * client port if the two flows have different targets.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

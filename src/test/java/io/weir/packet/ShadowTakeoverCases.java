@@ -26,7 +26,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_peer_cannot_take_over_a_flow_that_was_active_more_recently_on_this_node(Family family) {
+    void a_flow_stays_local_if_this_node_saw_its_traffic_more_recently_than_the_peer(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
@@ -44,7 +44,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_from_a_peer_replaces_a_local_flow_only_if_it_is_newer(Family family) {
-        // Both flows have the same client address and port, but different targets.
+        // The local flow and the peer's flow have the same client address and port, but different targets.
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);
@@ -60,7 +60,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_idle_local_flow_that_a_peer_takes_over_is_not_reported_as_closed(Family family) {
+    void no_close_event_is_reported_when_a_peer_takes_over_an_idle_flow(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.node(Setup::withEvents);
@@ -147,7 +147,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_replica_table_accepts_new_flows_after_this_node_takes_over_some_replicas(Family family) {
+    void taking_over_replicas_frees_room_in_a_full_replica_table(Family family) {
         runWithShadows(family, 200, (story, shadows) -> {
             List<FlowRecord> many = many(story, 200);
             FlowRecord last = flow(story, OTHER_CLIENT, VIP, TARGET);

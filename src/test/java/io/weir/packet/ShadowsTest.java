@@ -108,7 +108,7 @@ class ShadowsTest extends ShadowTakeoverCases {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_tcp_sequence_offset_distinguishes_connections_with_the_same_addresses(Family family) {
+    void replicas_with_different_tcp_sequence_offsets_are_treated_as_different_connections(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = FlowCopies.withSplice(plain, Optional.of(new Flow.Splice(0, 8)));

@@ -141,8 +141,8 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // This RST deletes OTHER_CLIENT's flow and leaves a gap in the hash bucket.
-                                            // CLIENT's flow comes after the gap, and must still be found below.
+                                            // The RST deletes OTHER_CLIENT's flow, which leaves an empty slot in the
+                                            // hash bucket. Lookups must search past that slot to find CLIENT's flow.
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);

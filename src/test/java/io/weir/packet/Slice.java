@@ -10,10 +10,10 @@ import java.util.stream.Stream;
 public record Slice(int group, Family family) {
 
     /**
-     * Returns this slice's targets in a setup.
+     * Returns the target indices of this group and address family.
      *
-     * @param taking true for the targets that accept new connections; false for the targets that accept none, but still
-     *     serve their existing UDP flows
+     * @param taking true selects the targets that accept new connections; false selects those that only serve existing
+     *     UDP flows
      */
     public List<Integer> members(Setup setup, boolean taking) {
         List<Integer> table = setup.slots().getOrDefault(this, List.of());

@@ -254,10 +254,10 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s. The step is small, so that no handshake times out during the test.
+         * Advances the clock by 0.3 s, which is too little to time out a handshake.
          *
-         * <p>The clock stands still while any connection is in stage CLOSED. Otherwise a packet could arrive a second
-         * or more after an RST, and the data path would treat that connection as open again.
+         * <p>Does nothing while any connection is CLOSED, because the data path reopens a connection if a packet
+         * arrives a second or more after its RST.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

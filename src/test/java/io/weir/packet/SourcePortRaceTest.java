@@ -29,13 +29,16 @@ class SourcePortRaceTest extends SurroundedTest {
     private static final int PORTS = 4;
     private static final int ROUNDS = 20_000;
 
-    /** The client of each established connection, by its source port. */
+    /** Maps each NAT source port of an established connection to that connection's client. */
     private final Map<Integer, Role> holders = new ConcurrentHashMap<>();
 
     /** An input frame and the expected output frame. */
     private record Segment(Side side, byte[] frame, byte[] sent) {}
 
-    /** The frames of a connection that has one particular NAT source port. The test caches an instance per port. */
+    /**
+     * The prebuilt frames of a connection. They depend on the NAT source port, so the test caches one instance per
+     * port.
+     */
     private record Connection(Translated translated, Segment synAck, Segment ack, Segment reply, Segment reset) {
 
         static Connection of(Translated ends) {

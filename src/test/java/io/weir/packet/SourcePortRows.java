@@ -124,9 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Weir searches for a free NAT port at random, so the next flows can miss the last
-                                    // free ports. They must then take a port from an old flow. Advance the clock, so
-                                    // that the first three flows count as old.
+                                    // Age the first three flows, so that later flows may take their NAT ports. Later
+                                    // flows may need to, because the random search for a free port can miss the last
+                                    // few.
                                     story.later(3);
                                 }
                             }

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Keeps the BPF programs of one test loaded for the next, because the verifier takes longer than most tests. */
+/** Caches loaded BPF programs between tests, because the BPF verifier takes longer to run than most tests do. */
 final class SpareObjects {
 
     /** The BPF maps for SNI routing. Clearing their 80 MB is slow, so it is done only if a test has used them. */

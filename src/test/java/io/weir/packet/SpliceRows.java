@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Test cases for SNI connections after both handshakes, when the data path translates sequence numbers between client
- * and target. They cover each state of the flow record.
+ * Test cases for established SNI-routed connections, in every flow state. The data path must translate TCP sequence
+ * numbers between the client and the target.
  */
 final class SpliceRows {
 

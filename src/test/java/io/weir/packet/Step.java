@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The expected result of running one packet through the data path. A test first declares the expected counter changes.
- * It then names the expected action (such as sent or passed), which runs the assertions.
+ * Checks the result of running one packet through the data path. A test first declares the expected counter changes. It
+ * then calls a method such as {@link #sent} or {@link #passed}, which runs the assertions.
  */
 public final class Step {
 
@@ -106,7 +106,11 @@ public final class Step {
         check(Hook.Verdict.SENT, expected.frame());
     }
 
-    /** Expects the packet to be counted for the target, and to be sent to it as the frame {@code expected}. */
+    /**
+     * Expects the data path to forward {@code packet} to the target, and to update the target's traffic counters.
+     *
+     * @param expected the frame that the target must receive
+     */
     void sentTo(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
             counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.network().length);
@@ -179,7 +183,10 @@ public final class Step {
         return this;
     }
 
-    /** Returns the sequence number of the segment that was sent, because tests cannot predict a SYN cookie. */
+    /**
+     * Returns the sequence number of the output segment. Tests use it to learn the SYN cookie, which they cannot
+     * predict.
+     */
     int sequence() {
         return Transport.Tcp.in(outcome.frame()).sequence();
     }
@@ -243,8 +250,9 @@ public final class Step {
     }
 
     /**
-     * Returns the source address of the input frame. The input frame has the same header lengths as the expected output
-     * packet. So {@code expected} is used to compute the address's offset.
+     * Returns the source IP address of the input frame.
+     *
+     * @param expected the expected output packet; used only for its number of VLAN tags, which the input frame shares
      */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);

@@ -93,8 +93,8 @@ public final class Story {
     }
 
     /**
-     * Adds the SNI routes that the test fixture {@link Tenants} defines. For every later packet, the test also checks
-     * the ClientHello counters and any extra packets that the data path generates.
+     * Adds the SNI routes defined in {@link Tenants}. From then on, each packet's assertions also cover the ClientHello
+     * counters and any packets that the data path generates.
      */
     void routeByName() {
         binds = true;
@@ -131,7 +131,10 @@ public final class Story {
         return tcp(from, to, SYN | ACK, TARGET_ISN, CLIENT_ISN + 1);
     }
 
-    /** Returns a datagram that is long enough for XDP, which leaves packets shorter than a TCP segment to TC. */
+    /**
+     * Returns a UDP datagram that is large enough for the XDP program. XDP passes a packet on to TC if its IP payload
+     * is shorter than a TCP header.
+     */
     public Packet udp(Role from, Role to) {
         return udp(from, to, 13);
     }
@@ -149,7 +152,10 @@ public final class Story {
         return at(hook.forClients(), Side.CLIENTS, packet.frame());
     }
 
-    /** Sends a target's packet into the hook under test. At TC egress, it leaves by the client-side interface. */
+    /**
+     * Runs the BPF hook under test on a packet from a target. For TC egress, the packet's outgoing interface is the one
+     * that faces the clients.
+     */
     public Step target(Packet packet) {
         Side side = Arrays.stream(Role.values())
                 .filter(role -> role.isTarget() && role.address(family).equals(packet.source()))
@@ -172,8 +178,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // With SNI routing, the sequence numbers contain a SYN cookie, which depends on the time. So a TCP checksum can
-        // be zero by chance. XDP writes zero as 0xffff, but the expected frame has 0x0000. Convert to 0x0000.
+        // Normalize a TCP checksum of 0xffff, which is how XDP writes zero, to the expected 0x0000. With SNI routing,
+        // any checksum can be zero by chance, because SYN cookies vary with the time.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
@@ -196,8 +202,8 @@ public final class Story {
     }
 
     /**
-     * Returns the expected form of a target's packet on its way to the client, with the VIP as its source. The TC
-     * egress hook only translates the packet, because the kernel has already routed it. The other hooks also route it.
+     * Returns a target's packet as the data path must output it, with the VIP as its source. The MAC addresses and the
+     * TTL change too, except at TC egress, where the kernel has already routed the packet.
      */
     public Packet returned(Packet packet, Role vip, Role client) {
         Packet translated = packet.outOf(vip);

@@ -8,9 +8,9 @@ import java.util.Map;
  * A snapshot of the data path's tables. Timestamps are converted to ages, so that two snapshots can be compared.
  *
  * @param flows the established flows, with one entry for each direction
- * @param halfOpen the half-open flows by client, VIP and protocol, without those of per-datagram listeners
+ * @param halfOpen the half-open flows, excluding those of {@code :per-datagram} listeners
  * @param totals the packets and bytes of each direction of a flow
- * @param shadows the flows replicated from peers, by the key of the client's packets
+ * @param shadows the flows replicated from peers, with entries for the client-to-VIP direction only
  */
 public record Tables(
         Map<Key, Flow> flows,

@@ -78,9 +78,8 @@ final class TablesDecoder {
     }
 
     /**
-     * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. The flow table may hold a live
-     * flow and an ended flow (state REPLACED) with the same addresses, because ended flows are freed only later. In
-     * that case, {@code flows} gets the live flow.
+     * Adds a flow that is past its handshake to the snapshot. Ended flows (state REPLACED) stay in the table for a
+     * while, so a live flow may have the same key. The live flow takes precedence.
      */
     private void readConfirmed(StoredRecord record) {
         boolean gone = record.number(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
@@ -160,7 +159,7 @@ final class TablesDecoder {
 
     private static Tables.PieceKey pieceKey(MemorySegment key) {
         Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
-        // The field has 32 bits, but an IPv4 identification has only 16. They are stored in the field's upper half.
+        // For IPv4, the 16-bit identification is in the upper half of this 32-bit field.
         int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
         return new Tables.PieceKey(
                 Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),

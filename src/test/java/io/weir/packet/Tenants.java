@@ -67,9 +67,10 @@ final class Tenants {
     }
 
     /**
-     * Like {@link #row}, but returns the test case twice. The second copy handles the target's packets at TC egress.
+     * Returns two test cases: the one that {@link #row} creates, and a variant that handles the target's packets at TC
+     * egress.
      *
-     * @param others further reason codes that the data path must count in both copies
+     * @param others further reason codes that the data path must count in both cases
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

@@ -67,7 +67,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return reply(story.tcp(target, client, flags));
     }
 
-    /** Returns the client's request after NAT, but without the changes that routing makes. */
+    /** Returns the client's request after NAT. The MAC addresses and the TTL are unchanged. */
     Packet translated(Packet request) {
         return request.toward(target).outOf(source.address(story.family()), port);
     }
@@ -104,8 +104,8 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
     }
 
     /**
-     * Sends a SYN, and expects the data path to answer with an ACK that tests whether the source address is real.
-     * Returns the RST with which a real client would answer that ACK.
+     * Sends a SYN and expects a challenge ACK, which the data path uses to detect spoofed sources. Returns the RST that
+     * a real client would send in reply.
      */
     Packet challenged() {
         Step step = story.client(syn());

@@ -153,10 +153,11 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case in which {@code packet} must not count as an announcement by another master.
+     * Returns a test case in which the data path must not mistake {@code packet} for another VRRP master's address
+     * announcement.
      *
-     * <p>After a real announcement, the data path would drop neighbour solicitations for the announced address. So the
-     * test sends {@code packet} and then a solicitation, and expects the solicitation to pass.
+     * <p>The case checks that a later neighbour solicitation still passes. After a real announcement, the solicitation
+     * would be dropped.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

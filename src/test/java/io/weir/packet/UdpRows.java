@@ -103,8 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // A high watermark of 3 simulates a table with room for four flows, because the watermark
-                            // is 3/4 of the capacity. Two UDP flows then fill half of the table.
+                            // Simulate a table with a capacity of 4 flows, so that UDP may use 2. The high watermark is
+                            // 3/4 of the capacity.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);
@@ -187,8 +187,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[udp.data().length]))
                 .transportBytes();
-        // "bytes" is the translated packet with a payload of zeros, and bytes 6 and 7 are its UDP checksum.
-        // Put that checksum in the payload. The ones' complement sum is then 0xffff, so the new checksum is zero.
+        // Copy the UDP checksum (at offset 6) into the all-zero payload. This makes the ones' complement sum 0xffff, so
+        // the new checksum is zero.
         byte[] data = new byte[udp.data().length];
         System.arraycopy(bytes, 6, data, 0, 2);
         Packet chosen = packet.with(udp.withData(data));

@@ -116,7 +116,7 @@ class WaitingTest extends SurroundedTest {
         });
     }
 
-    /** A segment that waits too long is dropped. */
+    /** Also checks that a segment is dropped if it stays in the queue too long. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void client_data_is_queued_until_the_target_acknowledges_the_proxy_header(Family family) {
@@ -145,7 +145,10 @@ class WaitingTest extends SurroundedTest {
         context.set(JAVA_INT.withByteAlignment(1), SINCE, context.get(JAVA_INT.withByteAlignment(1), SINCE) - Setup.HZ);
     }
 
-    /** Backdates the fragment queue's last activity by two seconds, so that its fragments are presumed lost. */
+    /**
+     * Makes the fragment queue look idle for two seconds. The data path then assumes that the queued fragments were
+     * lost.
+     */
     private static void beSilent(Story story) {
         try (Arena arena = Arena.ofConfined()) {
             BpfMap lines = story.path().objects().map(MapShape.WAITING_LINES);
@@ -163,8 +166,8 @@ class WaitingTest extends SurroundedTest {
     }
 
     /**
-     * Runs a waiting packet through the data path once more, and checks that the packet is sent on. The data path keeps
-     * a packet waiting by sending it in a loop between two interfaces.
+     * Runs the queue's BPF program on a waiting packet, and asserts that the program redirects the packet. The queue
+     * works by circulating packets between two interfaces.
      */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);

@@ -34,7 +34,8 @@ class CheckShareTest {
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 3 | lb-1 lb-3 lb-5",
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 9 | lb-1 lb-2 lb-3 lb-4 lb-5",
             })
-    void all_versions_choose_the_same_nodes_to_check_a_target(String nodes, int count, String checkers) {
+    void all_weir_versions_assign_the_health_checks_of_a_target_to_the_same_nodes(
+            String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
         assertThat(CheckShare.checkers(target, names(nodes), count))
@@ -46,7 +47,7 @@ class CheckShareTest {
     }
 
     @Test
-    void the_choice_of_checking_nodes_does_not_depend_on_the_order_of_the_nodes() {
+    void the_order_of_the_node_list_does_not_affect_which_nodes_check_a_target() {
         Seed.times(200, random -> {
             List<NodeId> nodes = nodes(1 + random.nextInt(12));
             List<NodeId> shuffled = new ArrayList<>(nodes);

@@ -79,7 +79,7 @@ class CircuitLoopTest {
 
     @ParameterizedTest
     @EnumSource(names = "GOOD", mode = EnumSource.Mode.EXCLUDE)
-    void a_failing_target_gets_only_trial_connections(Behavior behavior) {
+    void the_circuit_breaker_sends_only_trial_connections_to_a_failing_target(Behavior behavior) {
         Loop loop = new Loop(20);
         loop.run(behavior, 120);
         assertThat(loop.circuit).isNotInstanceOf(Closed.class);
@@ -89,9 +89,9 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open phase should admit 3 trial connections. But the breaker reads the counters only once a second,
-        // so it may admit one extra second of traffic. Clients open 20 connections per second, and a half-open target
-        // gets a quarter of the traffic. That allows 20 / 4 extra connections per phase.
+        // Each time the breaker is half-open, it may admit 3 trial connections plus one second of traffic, because it
+        // reads the counters only once a second. One second of traffic is 20 / 4 connections: the clients open 20, and
+        // a half-open breaker admits a quarter of them.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CircuitTest {
 
     /**
-     * This circuit breaker opens after 5 errors in a minute. If there were 10 or more connections, the error rate must
-     * also reach 50 %. After 30 seconds, it becomes half-open and admits 3 trial connections.
+     * This circuit breaker opens after 5 errors within a minute. If that minute had 10 or more connections, at least 50
+     * % of them must also have failed. The breaker stays open for 30 seconds, and then admits 3 trial connections.
      */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
@@ -54,9 +54,12 @@ class CircuitTest {
     }
 
     /**
-     * The columns are a description, a script, and the circuit's state after each step of the script. A step starts
-     * with a time in seconds, optionally followed by an operator's action or by connection counts. For example,
-     * {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5 of those have failed.
+     * Each row has a description, a list of steps, and the circuit's expected state after each step (C: closed, O:
+     * open, H: half-open).
+     *
+     * <p>A step has the form {@code second:event}. The event is empty, an operator's command, or three connection
+     * counts. For example, {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5
+     * have failed.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -101,7 +104,7 @@ class CircuitTest {
     }
 
     @Test
-    void the_status_message_uses_the_singular_for_one_error() {
+    void the_circuit_breaker_message_says_1_error_instead_of_1_errors() {
         Event error = new Event.Counted(new Sample(1, 1, 1));
         CircuitBreaker strict = new CircuitBreaker(true, 1, 0.5, 3, Duration.ofSeconds(30), 1, Duration.ofMinutes(1));
 

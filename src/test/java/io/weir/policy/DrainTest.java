@@ -24,7 +24,7 @@ class DrainTest {
     private static final long IN_TIME = 30_999;
     private static final long DEADLINE = 31_000;
 
-    /** A drain that started at time 1,000 ms with 10 connections, of which 3 are left. */
+    /** A sample drain. It started at time 1,000 ms with 10 connections, and 3 of them are still open. */
     private static final Course COURSE = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test

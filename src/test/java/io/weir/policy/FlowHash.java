@@ -31,7 +31,7 @@ public final class FlowHash {
         return new FlowHash(seed, key);
     }
 
-    /** The unkeyed hash of a flow. */
+    /** Returns the hash of a flow's 5-tuple, computed without a secret key. */
     public static int of(
             int seed, IpAddress source, int sourcePort, IpAddress destination, int destinationPort, Protocol protocol) {
         return by(seed, Optional.empty()).of(source, sourcePort, destination, destinationPort, protocol);
@@ -56,7 +56,7 @@ public final class FlowHash {
         return fold(key.isPresent() ? client.low() << 32 : client.low());
     }
 
-    /** The unkeyed hash of a client. */
+    /** Returns the hash of a client's address, computed without a secret key. */
     public static int ofClient(int seed, IpAddress client) {
         return by(seed, Optional.empty()).ofClient(client);
     }

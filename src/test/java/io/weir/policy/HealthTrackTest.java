@@ -18,9 +18,11 @@ class HealthTrackTest {
     private static final HealthCheck CHECK = check(HealthCheck.Type.TCP, 2, 3);
 
     /**
-     * The columns are: health status, consecutive successes, consecutive failures, the next check's result, and the
-     * expected status and counts after that check. The first check always changes UNKNOWN to HEALTHY or UNHEALTHY.
-     * After that, a change of status takes 2 consecutive successes or 3 consecutive failures.
+     * Each row has a target's state, one check result, and the expected new state. A state takes three columns: health
+     * status, consecutive successes and consecutive failures.
+     *
+     * <p>One check is enough to leave the status UNKNOWN. Any other status change takes 2 consecutive successes or 3
+     * consecutive failures.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -100,7 +102,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void a_target_that_is_no_longer_checked_is_healthy() {
+    void disabling_health_checks_puts_an_unhealthy_target_back_in_service() {
         HealthTrack down = HealthTrack.of(CHECK).after(false, 1).after(false, 2).after(false, 3);
 
         assertThat(down.under(check(HealthCheck.Type.NONE, 2, 3)).mayServe()).isTrue();

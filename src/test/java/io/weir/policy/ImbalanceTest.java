@@ -22,29 +22,31 @@ class ImbalanceTest {
             a full target attracts nothing       | 1 1   | 90 10       | - 0      | 0   | 0 0
             a group without connections is even  | 1 2   | 0 0         | - -      | 0   | 0 0
             """)
-    void the_surplus_of_a_target_equals_its_open_connections_minus_its_weighted_share(
+    void the_surplus_of_a_target_is_its_actual_connection_count_minus_its_ideal_count(
             String name, String weights, String open, String room, int absent, String surplus) {
         assertThat(imbalance(weights, open, room, absent).surplus()).isEqualTo(numbers(surplus));
     }
 
     @ParameterizedTest
     @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
-    void a_target_within_five_percent_or_one_connection_of_its_share_is_balanced(String open, boolean isBalanced) {
+    void a_target_is_balanced_if_its_connection_count_is_off_by_at_most_one_or_by_at_most_five_percent(
+            String open, boolean isBalanced) {
         assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
                 .isEqualTo(isBalanced);
     }
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Each target should have 100 connections, so the last two are short by 50 and 100. These numbers become their
-        // temporary weights. With the least-connections algorithm, both keep their normal weight (7) instead.
+        // Each of the four targets should have 100 connections. The third target lacks 50 and the fourth lacks 100, so
+        // the rebalance gives them the weights 50 and 100. With the least-connections algorithm (argument true), these
+        // two targets keep their configured weight of 7.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void planned_resets_are_reduced_proportionally_if_their_total_exceeds_the_limit() {
+    void a_rebalance_scales_down_the_connection_resets_per_target_if_the_total_exceeds_the_limit() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
@@ -52,7 +54,8 @@ class ImbalanceTest {
 
     @Test
     void every_target_keeps_at_least_one_lookup_table_slot_during_a_rebalance() {
-        // Even a target with weight 0 needs a slot. The data path treats a target without slots as out of service.
+        // The targets with weight 0 still get one lookup table slot each. Without a slot, the data path would treat
+        // them as out of service.
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 

@@ -60,17 +60,19 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Returns the size of each swing of the first target's share of connections around its ideal share.
+     * Measures how a target's share of connections oscillates around its ideal share. Returns the amplitude of each
+     * swing.
      *
-     * <p>A new swing begins when the share crosses to the other side of the ideal share, by a distance of more than
-     * 0.1. Smaller distances are within the algorithm's precision.
+     * <p>A new swing begins when the deviation changes its sign. Deviations of up to 0.1 begin no swing, because they
+     * are within the algorithm's precision.
      *
-     * @param distances logit(share) - logit(ideal share) after each update, where logit(p) = ln(p / (1 - p))
+     * @param distances the deviation after each weight update, measured as logit(share) - logit(ideal share), where
+     *     logit(p) = ln(p / (1 - p))
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // The first target starts with a share of 100 %, for which the distance would be infinite. Use ln(1000)
-        // instead, which is the logit of a 99.9 % share.
+        // "furthest" is the amplitude of the current oscillation, on a logit scale. The target starts with 100 % of the
+        // connections, but logit(100 %) is infinite. So start with logit(99.9 %), which is about ln(1000).
         double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {
@@ -87,8 +89,9 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // Connections to the first target live 8 times as long as those to the second. The algorithm compensates only
-        // partly: it reduces the ratio of open connections from 8 to 2, the cube root of 8.
+        // Connections to the first target live 8 times as long as those to the second. With fixed weights, the first
+        // target would have 8 times as many open connections. The least-connections algorithm reduces this factor to
+        // its cube root, 2.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -15,8 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeastConnectionsTest {
 
     /**
-     * The columns are a description, each target's connections/weight, whether the algorithm uses weights, and the
-     * expected percentage of new connections that each target gets after one update.
+     * Each row has a description, the targets, whether the algorithm uses weights, and the expected result of one
+     * update. A target is written as {@code connections/weight}. The result is each target's percentage of new
+     * connections.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -30,7 +31,7 @@ class LeastConnectionsTest {
             an empty one is not flooded                    | 100000/50 0/50      | true  | 6 94
             one of three is full                           | 1000/34 10/33 10/33 | true  | 6 47 47
             """)
-    void one_update_gives_less_loaded_targets_a_larger_share_of_new_connections(
+    void least_connections_gives_less_loaded_targets_a_larger_share_of_new_connections(
             String situation, String loads, boolean weighted, String expected) {
         Map<Endpoint, Load> group = loads(loads);
 

@@ -53,7 +53,8 @@ class MaglevTest {
 
     @Test
     void targets_on_the_same_host_get_different_hash_keys() {
-        // The targets of one host are numbered in port order.
+        // If two targets have the same IP address, the hash key of the target with the higher port gets the suffix
+        // "#2".
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -71,8 +72,8 @@ class MaglevTest {
     }
 
     /**
-     * When one of 2 to 1,000 equal targets is removed, the other targets should keep their slots in the Maglev table.
-     * Less than 2 % of all slots may move from one remaining target to another.
+     * Removes one target from a Maglev table of equally weighted targets. The other targets should keep their slots.
+     * The slots that they lose must total less than 2 % of the table.
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})
@@ -91,8 +92,8 @@ class MaglevTest {
     }
 
     /**
-     * A weight change forces a minimum number of slots to move to another target. The slots that move beyond this
-     * minimum must not exceed 10 % of the table.
+     * After a weight change, some Maglev slots must move to other targets to match the new weights. Maglev also moves
+     * some slots unnecessarily. These unnecessary moves may affect at most 10 % of the table.
      */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
@@ -115,8 +116,8 @@ class MaglevTest {
 
     @Test
     void the_maglev_table_size_depends_on_the_weights() {
-        // With two or more targets, every size is a prime number.
-        // The best size comes first. It gives enough slots even to the target with the lowest weight.
+        // choices() lists the possible table sizes, best first. The best size gives enough slots even to the target
+        // with the lowest weight. All sizes are prime, except that a single target needs only one slot.
         assertThat(TableSize.choices(new int[] {100})).containsExactly(1);
         assertThat(TableSize.choices(new int[] {50, 30, 20})).containsExactly(4099, 1021, 251);
         assertThat(TableSize.choices(new int[] {1, 99}).getFirst()).isEqualTo(16411);
@@ -160,7 +161,7 @@ class MaglevTest {
     }
 
     @Test
-    void the_last_slots_go_to_the_same_targets_as_with_plain_probing() {
+    void the_optimized_search_for_free_slots_builds_the_same_table_as_standard_maglev() {
         String[] names = {"10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.4:80", "10.0.0.5:80"};
         assertThat(IntStream.of(5, 251, 1021, 4099, 65537, 655373)
                         .map(size -> Arrays.hashCode(Maglev.slots(names, new int[] {1, 7, 0, 3, 3}, size))))

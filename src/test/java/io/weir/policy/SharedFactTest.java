@@ -78,8 +78,8 @@ class SharedFactTest {
     }
 
     /**
-     * Returns a random piece of shared target state. The values come from small ranges, to provoke merge conflicts.
-     * Equal timestamps are included, because a node can reuse a timestamp after its clock jumps back.
+     * Returns a random {@link SharedFact} of the given kind. Its fields have few possible values, so that merges often
+     * conflict. Two facts may even have the same timestamp, as can happen after a node's clock jumps back.
      */
     private static SharedFact fact(Kind kind, Random random) {
         return switch (kind) {
@@ -128,7 +128,7 @@ class SharedFactTest {
             a manual open beats an automatic one     | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
             the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
-    void circuit_breaker_states_are_merged_by_their_order_of_precedence(
+    void merging_two_circuit_breaker_states_keeps_the_state_with_the_higher_precedence(
             String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
     }

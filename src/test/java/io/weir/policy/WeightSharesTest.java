@@ -18,7 +18,8 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // The exception is a group with no usable target. Its effective weights are all 0.
+        // If the group has no usable target, the effective weights must add up to 0 instead of the total configured
+        // weight.
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

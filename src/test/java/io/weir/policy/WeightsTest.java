@@ -14,7 +14,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WeightsTest {
 
-    /** In the table, "30-u" is a target with weight 30 that is unhealthy. {@link #candidate} lists all letters. */
+    /**
+     * Each row writes a target as its weight plus optional flags. For example, "30-u" is an unhealthy target with
+     * weight 30. {@link #candidate} lists all flags.
+     */
     @ParameterizedTest(name = "{0}: {1} is {2}")
     @CsvSource(delimiter = '|', textBlock = """
             no conditions                          | 50 30 20          | 50 30 20
@@ -106,7 +109,7 @@ class WeightsTest {
             100-d            | drained; no target is left
             50-d 50-n        | drained; no target is left; unresolved; no target is left
             """)
-    void every_effective_weight_has_a_reason(String candidates, String expected) {
+    void the_effective_weight_of_each_target_comes_with_an_explanatory_text(String candidates, String expected) {
         assertThat(String.join(
                         "; ",
                         Weights.effective(candidates(candidates), WhenNoTarget.DROP).stream()

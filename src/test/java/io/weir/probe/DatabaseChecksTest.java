@@ -71,7 +71,8 @@ class DatabaseChecksTest {
     }
 
     /**
-     * The fake MySQL server requests each listed authentication method, and then fails the login with the given error.
+     * The fake MySQL server requests the authentication methods in the second column, one after the other. It then
+     * rejects the login with the error code in the third column.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -85,9 +86,10 @@ class DatabaseChecksTest {
             ''          | ''                         | 1053 | ''   | false
             :user "app" | ''                         | 1524 | ''   | false
             """)
-    void a_refused_login_passes_a_MySQL_check_if_no_user_is_configured(
+    void a_MySQL_check_without_a_configured_user_passes_even_if_the_login_is_refused(
             String keys, String methods, int error, String answerLengths, boolean passes) {
-        // Unlike a refused login, a server error such as 1040 (too many connections) fails the check.
+        // The test cases also include server errors, such as 1040 (too many connections). These must fail the health
+        // check.
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);
@@ -136,7 +138,10 @@ class DatabaseChecksTest {
         }
     }
 
-    /** The server accepts the user, and then sends a notice (N) or an error (E) with the SQLSTATE. */
+    /**
+     * The fake PostgreSQL server accepts the login, and then sends a notice (N) or an error (E). The third column is
+     * the SQLSTATE code of that message.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ''                         | N | 01000 | true  | PostgreSQL takes connections
@@ -151,7 +156,7 @@ class DatabaseChecksTest {
             """)
     void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
             String keys, String type, String state, boolean passes, String message) {
-        // One harmless error is "access denied" (42501), provided that the check configures no user or role.
+        // The error 42501 (access denied) must not fail the health check, unless the check configures a user or role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);

@@ -15,7 +15,7 @@ import javax.net.ssl.SSLContext;
 /** A server on a loopback port that handles every connection in the same way. */
 final class FakeServer implements AutoCloseable {
 
-    /** Handles a connection, which is closed afterwards. */
+    /** Defines how the fake server handles a connection. The server closes the connection afterwards. */
     interface Behavior {
         void treat(Socket connection, FakeServer server) throws Exception;
     }

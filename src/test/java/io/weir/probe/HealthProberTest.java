@@ -50,7 +50,10 @@ class HealthProberTest {
             prober = new HealthProber(this, this::check, () -> now * MILLI, random);
         }
 
-        /** A refused connection fails at once; a timeout is reported only after the check's timeout. */
+        /**
+         * Simulates one health check. A TIMEOUT result arrives when the check's timeout has passed. Other results
+         * arrive at once.
+         */
         private CompletableFuture<CheckResult> check(Probe probe) {
             CheckResult answer = answers.getOrDefault(probe.target(), passed());
             boolean slow = answer instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
@@ -124,7 +127,7 @@ class HealthProberTest {
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
     void a_dead_target_is_reported_as_unhealthy_in_time(int interval, int timeout, int threshold) {
-        // The deadline is interval * threshold + timeout.
+        // The prober must detect the dead target within (interval * threshold + timeout) milliseconds.
         Random random = new Random(interval + threshold);
         for (int round = 0; round < 40; round++) {
             World fresh = new World(random);
@@ -159,10 +162,10 @@ class HealthProberTest {
         "CONNECTION_REFUSED,NETWORK_UNREACHABLE,5",
         "NETWORK_UNREACHABLE,CONNECTION_REFUSED,5"
     })
-    void one_passed_check_restores_a_target_that_failed_because_the_local_link_was_down(
+    void after_a_local_link_failure_one_passed_check_makes_a_target_healthy_again(
             CheckError first, CheckError second, int passedChecks) {
-        // One passed check is enough only if all failures were link failures. If one failure was a refused connection,
-        // the target needs the usual five passed checks.
+        // The target normally needs five passed checks to become healthy again. It needs only one if all its failures
+        // were caused by this host's network link.
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
         world.answer(TARGET, failed(first));

@@ -73,9 +73,9 @@ class HostsFileTest {
         Files.setLastModifiedTime(path, earlier);
         assertThat(file.addresses("web")).hasToString("[10.0.0.1]");
 
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the file size does not change
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // keeps the file's size
         assertThat(file.addresses("web")).hasToString("[10.0.0.7]");
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // the size and maybe the mtime stay the same
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // same file size, and possibly the same mtime
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
         Path next = directory.resolve("next");

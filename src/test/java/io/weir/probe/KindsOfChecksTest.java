@@ -41,8 +41,8 @@ class KindsOfChecksTest {
     }
 
     /**
-     * The second column is the server's output, split into parts by ";", with "^" for CRLF. The server sends the first
-     * part immediately, and each further part after it has read a line. It writes one byte at a time.
+     * The second column lists the fake server's messages, separated by ";". A "^" stands for CRLF. The server sends the
+     * first message immediately, and reads one line before each later message. It writes one byte at a time.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """

@@ -120,7 +120,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_failed_lookup_keeps_the_last_addresses_and_is_counted() {
+    void a_failed_dns_lookup_increments_the_failure_count_but_keeps_the_known_addresses() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         assertThat(again(watch, "web", TIMEOUT, TIMEOUT))
                 .isEqualTo("failed web [10.0.0.1] 1 no DNS server answered in time");
@@ -187,7 +187,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_lookup_is_not_reported_if_its_name_was_removed_or_the_watch_was_closed() {
+    void a_dns_result_is_discarded_if_the_host_name_is_no_longer_watched() {
         world.holding = true;
         NameWatch watch = world.watch(Optional.empty());
         watch.setNames(Map.of("gone", REFRESH, "web", REFRESH));

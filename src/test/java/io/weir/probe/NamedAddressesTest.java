@@ -12,11 +12,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests which addresses of a host name are used after a series of DNS answers.
  *
- * <p>In the test table, each address is written as its last byte. For example, {@code 1 2, 2, -} means three answers:
- * addresses 1 and 2, then only address 2, then no address.
+ * <p>The test table separates answers by commas, and shows only the last byte of each address. For example, {@code 1 2,
+ * 2, -} means three answers: addresses 1 and 2, then only address 2, then no address.
  *
- * <p>A DNS answer may list only some of a name's addresses. An answer that starts with the address 0, such as
- * {@code 0 2}, is special: the test treats it as a complete list.
+ * <p>By default, an answer counts as a partial list of the name's addresses. To mark an answer as complete, a row
+ * starts it with the address 0.
  */
 class NamedAddressesTest {
 

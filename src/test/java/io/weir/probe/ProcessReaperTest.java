@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void a_normal_exit_of_the_check_program_kills_its_children_but_spares_a_daemon() throws Exception {
+    void when_a_check_program_exits_normally_its_child_processes_are_killed_except_for_daemons() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

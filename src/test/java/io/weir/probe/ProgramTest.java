@@ -32,7 +32,7 @@ class ProgramTest {
 
     @Test
     void the_error_message_is_the_first_non_blank_line_of_output() throws Exception {
-        // The megabytes of output after that line are discarded.
+        // The script prints "denied" and then 5 MB of other output. Only "denied" may appear in the error message.
         assertThat(run("printf '\\n\\r\\n  denied\\nsecond\\n'; head -c 5000000 /dev/zero; exit 3"))
                 .isEqualTo("exit code 3: denied");
     }

@@ -41,8 +41,7 @@ class ScheduleTest {
     }
 
     @Test
-    void new_tasks_are_spread_evenly_over_the_interval_after_their_first_run() {
-        // The first run of each task starts within a second.
+    void periodic_tasks_all_start_within_a_second_and_their_later_runs_are_spread_evenly() {
         schedule.setTasks(many(1000, Duration.ofSeconds(10)), 0);
         List<Turn> turns = pass(0, 20_000);
 
@@ -82,7 +81,7 @@ class ScheduleTest {
     }
 
     @Test
-    void a_running_task_is_not_due_again() {
+    void a_periodic_task_is_not_started_again_while_it_is_still_running() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         assertThat(schedule.due(1000 * MILLI)).containsExactly("a");
         assertThat(schedule.due(2000 * MILLI)).isEmpty();

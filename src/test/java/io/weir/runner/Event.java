@@ -16,7 +16,7 @@ record Event(Kind kind, String text) {
         PASSED,
         FAILED,
         SKIPPED,
-        /** A name on the command line matches a test. The event's text is the name. */
+        /** A test name from the command line has matched at least one test. The event's text holds that name. */
         MATCHED,
         /** All tests of the class have run. */
         FINISHED

@@ -25,7 +25,10 @@ import org.junit.platform.commons.support.ReflectionSupport;
  */
 public record Runner(List<String> workerCommand, Report report) {
 
-    /** Three JVMs for lab tests and one for the other tests keep two CPUs busy. */
+    /**
+     * The number of JVMs that run lab tests (tests in network namespaces). One more JVM runs the other tests. Together,
+     * the four JVMs keep two CPUs busy.
+     */
     private static final int LAB_WORKERS = 3;
 
     private static final int PROGRESS_SECONDS = 30;
@@ -41,7 +44,8 @@ public record Runner(List<String> workerCommand, Report report) {
         Schedule schedule = new Schedule(findClasses(selection));
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cancel(schedule, succeeded)));
-        // Exit if the launcher's shell is killed, because the shell does not forward the signal.
+        // Exit when the parent shell exits. If a signal kills that shell, the shell does not forward the signal to this
+        // JVM.
         ProcessHandle.current().parent().ifPresent(shell -> shell.onExit().thenRun(() -> System.exit(1)));
         try {
             new Runner(command, report).run(schedule);
@@ -52,7 +56,10 @@ public record Runner(List<String> workerCommand, Report report) {
         System.exit(succeeded.join() ? 0 : 1);
     }
 
-    /** Ends the workers and their child processes, and waits for the summary, which shows the interrupted classes. */
+    /**
+     * Cancels the test run by terminating the worker JVMs and their child processes. Waits until the summary is
+     * printed, so that the user sees which test classes were interrupted.
+     */
     private static void cancel(Schedule schedule, CompletableFuture<Boolean> succeeded) {
         schedule.cancel();
         List<ProcessHandle> processes = ProcessHandle.current().descendants().toList();

@@ -50,7 +50,7 @@ class RunnerTest {
     }
 
     @Test
-    void a_run_fails_if_one_of_the_names_matches_no_test() throws Exception {
+    void a_test_run_fails_if_a_name_on_the_command_line_matches_no_test() throws Exception {
         Report report = run("RunnerTest#passes+typo,RunnerTest$Typo,#is_excluded_by_tag", Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
@@ -89,7 +89,7 @@ class RunnerTest {
     }
 
     @Test
-    void the_schedule_returns_each_class_once_and_lab_tests_only_from_its_front() {
+    void each_test_class_is_scheduled_once_and_takeFromBack_never_returns_a_lab_test() {
         Schedule schedule = new Schedule(List.of(RunnerTest.class, Passing.class, Lab.class));
         assertThat(schedule.takeFromBack()).contains(RunnerTest.class);
         assertThat(schedule.takeFromBack()).isEmpty();
@@ -142,13 +142,15 @@ class RunnerTest {
     @Tag("lab")
     static class Lab {}
 
-    // With the tag "alone", the samples share one worker, which must be replaced after the crash.
+    // The sample test classes below are tagged "alone", so they run one after the other in the same worker JVM. The
+    // class Crashing halts that JVM, which forces the runner to start a new one.
 
     @Tag("alone")
     static class Crashing {
         @Test
         void exits() throws Exception {
-            // This child process keeps the worker's output open for as long as the runner lives.
+            // Start a child process that holds this JVM's stdout open. The test runner must then detect the crash
+            // without getting an EOF. The child exits when the runner does.
             String runner = "--pid=" + ProcessHandle.current().parent().get().pid();
             new ProcessBuilder("tail", runner, "-f", "/dev/null").inheritIO().start();
             System.err.println("output before the crash");
@@ -179,7 +181,7 @@ class RunnerTest {
     static class Passing {
         @Test
         void passes() throws Exception {
-            new ProcessBuilder("cat").inheritIO().start().waitFor(); // must not block on the worker's input
+            new ProcessBuilder("cat").inheritIO().start().waitFor(); // would hang if stdin were the runner's pipe
             System.out.print("output without a line break");
         }
 

@@ -10,18 +10,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Decides which test class a JVM runs next.
+ * Decides which test class a worker JVM runs next.
  *
- * <p>Lab tests spend much of their time waiting for timers, while most other tests use the CPU all the time. Running
- * both kinds at once keeps the CPUs busy. The classes form one queue with the lab tests at its front. Several JVMs take
- * classes from the front, and one JVM takes them from the back. The run therefore ends with short classes from the
- * middle of the queue.
+ * <p>Lab tests, which use network namespaces, often wait for timers. Most other tests are CPU-bound. To keep the CPUs
+ * busy, both kinds run in parallel.
+ *
+ * <p>All classes are in one queue, with the lab tests at the front. Several JVMs take classes from the front, and one
+ * JVM takes them from the back. The short classes in the middle of the queue run last.
  */
 final class Schedule {
 
     /**
-     * The slowest classes, in the order in which they start. SystemTest starts six nodes at once, and the next two
-     * classes leave it enough CPU time for that.
+     * The slowest test classes, in the order in which they start. The first three run in parallel. SystemTest needs
+     * much CPU time to start six nodes, so the second and third entries must be classes that need little.
      */
     private static final List<String> LONGEST =
             List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
@@ -43,7 +44,8 @@ final class Schedule {
         if (hasTag(type, "lab")) {
             return LONGEST.size();
         }
-        // Cluster tests follow the lab tests. They wait for gossip timers, so running them last would leave CPUs idle.
+        // Queue the cluster tests directly after the lab tests. Cluster tests wait for gossip timers, so they would
+        // leave the CPUs idle if they ran last.
         return LONGEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
     }
 
@@ -52,7 +54,10 @@ final class Schedule {
         return Optional.ofNullable(queue.pollFirst());
     }
 
-    /** Returns the next class that is not a lab test. One more concurrent lab would overload a small machine. */
+    /**
+     * Takes the last class from the queue, unless it is a lab test. Other JVMs already run lab tests, and running one
+     * more in parallel would overload a small machine.
+     */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())
                 .filter(type -> !hasTag(type, "lab"))

@@ -6,10 +6,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The tests that a command line names. A name has the form {@code Class}, {@code Class$Nested} or {@code
- * Class#method+method}, with an optional package and the wildcards * and ?. A leading ! excludes the tests.
+ * The tests selected on the command line. Each name has the form {@code Class}, {@code Class$Nested} or {@code
+ * Class#method+method}. It may include a package and the wildcards "*" and "?". A name that starts with "!" excludes
+ * the matching tests.
  *
- * @param included the names without !; if there is none, all tests are included
+ * @param included the names of the tests to run. An empty list selects all tests
  */
 record Selection(List<Name> included, List<Name> excluded) {
 

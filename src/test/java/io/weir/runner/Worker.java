@@ -28,11 +28,12 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs test classes in this JVM, and prints an {@link Event} for each result. The classes are named in the arguments
- * or else read from file descriptor 3, one per line. The exit code is 0 if a test passed and none failed.
+ * Runs test classes in this JVM, and prints an {@link Event} for each result. The arguments are the class names.
+ * Without arguments, the worker reads one class name per line from file descriptor 3. The exit code is 0 if at least
+ * one test passed and none failed.
  *
- * <p>The system property {@code weir.tests} holds a {@link Selection}, and {@code weir.excluded} holds the
- * comma-separated tags to leave out.
+ * <p>The system property {@code weir.tests} holds a {@link Selection}. The property {@code weir.excluded} lists the
+ * JUnit tags to skip, separated by commas.
  */
 public final class Worker implements TestExecutionListener {
 
@@ -64,7 +65,8 @@ public final class Worker implements TestExecutionListener {
     private void run(String className) {
         LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectClass(className))
-                // By default, JUnit only logs a warning about a test that it cannot run, such as a private method.
+                // Fail if JUnit finds a test that it cannot run, such as a private method. By default, JUnit only logs
+                // a warning.
                 .configurationParameter("junit.platform.discovery.issue.severity.critical", "WARNING")
                 .filters((PostDiscoveryFilter) test -> FilterResult.includedIf(isSelected(test)));
         if (!excludedTags.isEmpty()) {
@@ -109,7 +111,10 @@ public final class Worker implements TestExecutionListener {
         report(Kind.SKIPPED, name(test) + ": " + reason);
     }
 
-    /** Also called for a whole class, which fails if its setup or cleanup throws. */
+    /**
+     * Reports the result of a test. JUnit also calls this method for each test class. A class counts as failed if its
+     * setup or cleanup throws.
+     */
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
         long elapsedMs = (System.nanoTime() - startNanos.remove(test)) / 1_000_000;
@@ -135,7 +140,7 @@ public final class Worker implements TestExecutionListener {
     /** Returns a name such as "Class > Nested > method()". */
     private String name(TestIdentifier test) {
         return plan.getParent(test)
-                        .filter(parent -> parent.getParentId().isPresent()) // the root is the JUnit engine
+                        .filter(parent -> parent.getParentId().isPresent()) // omit the root, which is the JUnit engine
                         .map(parent -> name(parent) + " > ")
                         .orElse("")
                 + test.getDisplayName();

@@ -15,12 +15,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The JVM of a {@link Worker}. It starts when it gets its first class, and is replaced if it exits during a class. */
+/**
+ * Manages the JVM process of a {@link Worker}. The JVM is started on first use. If it exits while running a test class,
+ * a new JVM is started for the next class.
+ */
 final class WorkerProcess {
 
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Moves the worker's input to descriptor 3. A test's child process could otherwise inherit it and block on it. */
+    /**
+     * A command prefix that moves the worker's stdin pipe to file descriptor 3. Otherwise, a process started by a test
+     * could inherit the pipe and block while reading from it.
+     */
     private static final List<String> MOVE_INPUT = List.of("sh", "-c", "exec \"$@\" 3<&0 </dev/null", "sh");
 
     private final List<String> command;
@@ -36,7 +42,8 @@ final class WorkerProcess {
         if (process == null) {
             start();
         }
-        // A PrintStream ignores the write error if the JVM has exited. The loop below then reads the cause.
+        // Send the class name to the worker JVM. If the worker has already exited, PrintStream ignores the write error,
+        // so the loop below can still log the worker's last output.
         new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8).println(type.getName());
         try (PrintStream log = new PrintStream(logFile.toFile(), StandardCharsets.UTF_8)) {
             for (String line = readLine(); line != null; line = readLine()) {
@@ -61,7 +68,10 @@ final class WorkerProcess {
         output = queue;
     }
 
-    /** Returns the next line, or null after the JVM's exit. EOF may never come if a child process holds the pipe. */
+    /**
+     * Returns the worker's next output line, or null once the worker has exited. This method does not wait for EOF,
+     * because a child process of the worker may keep the pipe open.
+     */
     private String readLine() throws InterruptedException {
         while (true) {
             boolean hasExited = !process.isAlive();
@@ -72,7 +82,7 @@ final class WorkerProcess {
         }
     }
 
-    /** Closes the worker's input so that it exits. Kills it if its shutdown hooks take too long. */
+    /** Stops the worker by closing its input. Kills the worker if its shutdown hooks take too long. */
     void stop() throws IOException, InterruptedException {
         if (process != null) {
             process.getOutputStream().close();

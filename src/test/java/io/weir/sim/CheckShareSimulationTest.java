@@ -46,7 +46,8 @@ class CheckShareSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
 
             cluster.plan().fail(target, false);
-            // Wait 11 s longer, until the target's circuit breaker has closed and slow start has finished.
+            // Wait until the nodes detect the target's recovery. Allow 11 s more for the circuit breaker to close and
+            // for slow start to finish.
             cluster.world().run(DETECTED_MS + 11_000);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
@@ -129,7 +130,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_target_that_an_operator_marked_unhealthy_stays_so_after_the_reporting_node_dies() {
+    void a_manual_unhealthy_report_stays_in_effect_after_the_node_that_sent_it_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

@@ -131,10 +131,10 @@ final class FactCluster {
     }
 
     /**
-     * Makes a target unreachable from some nodes. The other nodes can still reach it.
+     * Makes a target unreachable from the first {@code witnesses} nodes of the cluster. The other nodes can still reach
+     * the target.
      *
-     * @param witnesses how many nodes cannot reach the target, counted from the first node
-     * @return the id of the first node
+     * @return the id of the cluster's first node
      */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
@@ -150,7 +150,10 @@ final class FactCluster {
         command(node, new Event.StartDrain(Optional.empty(), target.endpoint(), Optional.of(Duration.ofMinutes(5))));
     }
 
-    /** Runs for {@code tenths} × 100 ms, and asserts that no node reports the target's drain as complete too early. */
+    /**
+     * Runs the simulation for {@code tenths} × 100 ms. Asserts that no node reports the drain as complete while the
+     * target still has connections.
+     */
     void watchDrain(ProxyTarget target, int tenths) {
         for (int i = 0; i < tenths; i++) {
             world.run(100);

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Asserts that the engine of one {@link FactNode} agrees with the cluster's shared facts, such as drains. */
+/** Asserts that a simulated node applies the target state that the cluster shares, such as drains. */
 final class FactInvariants {
 
     private final FactNode node;
@@ -29,7 +29,10 @@ final class FactInvariants {
         this.world = world;
     }
 
-    /** Records that one of the node's own health checks has failed, which may open the target's circuit. */
+    /**
+     * Records that this node's health check of the target has failed. After such a failure, the node is allowed to open
+     * the target's circuit breaker.
+     */
     void recordFailure(ProxyTarget target) {
         hasFailed.add(target);
     }

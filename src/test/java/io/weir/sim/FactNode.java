@@ -32,8 +32,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A simulated node that runs the real code for sharing target state (facts) and for selecting targets. Health checks
- * and connections are simulated. After each step, the node asserts that its engine matches the shared state.
+ * A simulated node. It runs the production code that selects targets and that shares their state with peers. Health
+ * checks and connections are simulated. After each simulation step, the node asserts that its local target state
+ * matches the shared state.
  */
 final class FactNode implements Process {
 

@@ -92,7 +92,10 @@ final class FactPlan {
         return new Desired(List.of(proxy), CheckedSettings.of(CHECK));
     }
 
-    /** Registers a node's new process after a restart. Returns the old process, whose saved state the new one loads. */
+    /**
+     * Registers a node's new process after a restart. Returns the old process, so that the caller can restore the saved
+     * state from it.
+     */
     Optional<FactNode> succeed(NodeId node, FactNode process) {
         return Optional.ofNullable(processes.put(node, process));
     }

@@ -143,8 +143,8 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            // One node cannot reach the target, so its circuit breaker opens again and again. Check for ten seconds
-            // that all other nodes keep using the target, and that this one does not.
+            // Only the node "witness" cannot reach the target, so its circuit breaker opens repeatedly. Check for ten
+            // seconds that every node except "witness" keeps using the target.
             for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);
                 assertThat(cluster.nodes())

@@ -11,7 +11,7 @@ public interface Host {
 
     NodeId id();
 
-    /** Returns a number that identifies this start of the node's process. */
+    /** Returns the boot number, which changes each time the node's process starts. */
     long boot();
 
     /** Returns this node's monotonic time in milliseconds since boot. The value is not comparable between nodes. */

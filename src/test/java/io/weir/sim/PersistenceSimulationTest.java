@@ -25,9 +25,9 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two changes of one client's persistence entry. It must exceed the network delay. Nodes
-     * send an entry's age instead of a timestamp, so a delayed entry looks newer than it is. If the changes were closer
-     * together, the delayed first change could overwrite the second.
+     * The minimum time between two updates of one client's persistence entry. This time must exceed the network delay,
+     * or an older update could overwrite a newer one. The reason is that an update carries an age instead of a
+     * timestamp, so a delayed update looks newer than it is.
      */
     private static final int APART_MS = 4_000;
 

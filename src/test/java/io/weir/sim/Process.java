@@ -16,8 +16,8 @@ public interface Process {
     default void tick() {}
 
     /**
-     * Called when the links to a peer have been established. Any earlier links were first reported as closed by {@link
-     * #down} or {@link #dead}.
+     * Called when this node has connected to a peer. On a reconnect, {@link #down} or {@link #dead} is always called
+     * first for the old connection.
      */
     default void up(NodeId peer) {}
 
@@ -27,7 +27,10 @@ public interface Process {
     /** Called when a peer has shut down cleanly and closed its links. */
     default void left(NodeId peer) {}
 
-    /** Called when the failure detector declares a peer dead, which may be a false positive. Its links are closed. */
+    /**
+     * Called when the failure detector declares a peer dead. The peer may in fact be alive, but the links to it are
+     * closed.
+     */
     default void dead(NodeId peer, Set<NodeId> survivors) {}
 
     default void gossiped(byte[] frame) {}

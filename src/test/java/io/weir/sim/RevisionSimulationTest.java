@@ -72,7 +72,10 @@ class RevisionSimulationTest {
         }
     }
 
-    /** A simulated node. To make a node refuse a configuration, a test puts the node's name into the configuration. */
+    /**
+     * A simulated node. It rejects any configuration whose text contains the node's name. Tests use this rule to
+     * provoke a rejection.
+     */
     private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
         private final Run run;
         private final Host host;
@@ -252,7 +255,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_keep_every_acknowledged_revision_and_none_keeps_a_refused_one() {
+    void all_nodes_store_acknowledged_config_revisions_and_discard_refused_revisions() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);

@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void an_earlier_drain_reaches_all_nodes_when_sharing_is_enabled_again() {
+    void a_drain_started_while_state_sharing_is_off_reaches_all_nodes_once_sharing_is_on() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

@@ -77,7 +77,10 @@ final class SimHost implements Host {
         return link != null && !link.broken;
     }
 
-    /** Schedules an event for the current process. It is dropped if the process ends first. */
+    /**
+     * Schedules an event for this host's current process. The event is dropped if that process ends before the event is
+     * due.
+     */
     void soon(long milliseconds, Consumer<Process> what) {
         long boot = boots;
         world.in(milliseconds, () -> {
@@ -102,8 +105,8 @@ final class SimHost implements Host {
     }
 
     /**
-     * Cuts the link to a peer. In half of the cases, chosen at random, this node soon learns that the link is down. It
-     * declares the peer dead only later, whether or not it has learned of the broken link.
+     * Breaks the link to a peer. With a probability of 50 %, this node gets a {@code down} callback shortly afterwards.
+     * In either case, it later gets a {@code dead} callback, unless the peer has reconnected.
      */
     void lose(NodeId peer) {
         Link link = links.get(peer);

@@ -96,7 +96,7 @@ public final class World {
         invariants.add(new Invariant(sentence, violation));
     }
 
-    /** Adds a node and starts it. Each later start creates a new process. */
+    /** Adds a node and starts it. {@code program} creates the node's process, now and at each restart. */
     public void add(NodeId id, Function<Host, ? extends Process> program) {
         hosts.put(id, new SimHost(this, id, program));
         restart(id);
@@ -173,7 +173,7 @@ public final class World {
         future.add(new Happening(time + milliseconds, numbers++, what));
     }
 
-    /** Runs the simulation for this time. */
+    /** Advances the simulation by the given number of milliseconds. */
     public void run(long milliseconds) {
         long end = time + milliseconds;
         while (!future.isEmpty() && future.peek().at() <= end) {
@@ -204,7 +204,7 @@ public final class World {
         }
     }
 
-    /** The history of events, if it is kept. */
+    /** Returns the recorded events, one per line. The text is empty unless {@link #traced} was called. */
     public String history() {
         return trace.isEmpty() ? "" : "\n" + String.join("\n", trace);
     }

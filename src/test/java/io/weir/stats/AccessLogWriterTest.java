@@ -43,7 +43,7 @@ class AccessLogWriterTest {
 
     @Test
     void each_closed_connection_is_logged_as_one_line() throws Exception {
-        // Lines that are still in the buffer are written at shutdown.
+        // This test also checks that finish() writes the lines that are still buffered.
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1, 2);
@@ -57,7 +57,8 @@ class AccessLogWriterTest {
 
     @Test
     void log_lines_are_buffered_while_the_disk_is_full() throws Exception {
-        // Lines that do not fit into the buffer are counted as lost.
+        // Simulate a full disk with /dev/full. The writer must buffer as many lines as it can, and count the others as
+        // lost.
         Path path = directory.resolve("access.log");
         Files.createSymbolicLink(path, Path.of("/dev/full"));
         AccessLogWriter writer = writer(path);

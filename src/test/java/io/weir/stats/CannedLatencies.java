@@ -11,7 +11,7 @@ public final class CannedLatencies {
 
     private CannedLatencies() {}
 
-    /** Returns statistics in which the target has one connection for each given TCP handshake time. */
+    /** Returns latency statistics for one target, with the given TCP handshake times as samples. */
     public static Latencies of(Endpoint target, Duration... handshakes) {
         Latencies latencies = new Latencies();
         Connection any = Events.connection(1);

@@ -18,7 +18,7 @@ class FailureLogTest {
     private final FailureLog log = new FailureLog(source);
 
     @Test
-    void a_flood_of_one_kind_of_failure_does_not_evict_other_kinds() {
+    void a_flood_of_one_kind_of_failure_does_not_evict_other_kinds_from_the_failure_log() {
         source.add(Failure.REFUSED, 1, Instant.EPOCH);
         IntStream.rangeClosed(2, 5000).forEach(port -> source.add(Failure.DENIED, port, Instant.ofEpochMilli(port)));
 
@@ -30,7 +30,7 @@ class FailureLogTest {
     }
 
     @Test
-    void a_summary_line_counts_only_the_failures_omitted_since_the_previous_summary() {
+    void each_summary_line_reports_how_many_failures_were_not_logged_since_the_last_summary() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
             log.logOmitted();

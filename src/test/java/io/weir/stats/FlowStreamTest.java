@@ -52,7 +52,7 @@ class FlowStreamTest {
     };
 
     @Test
-    void a_close_event_is_dated_at_the_last_packet_of_the_connection() throws Exception {
+    void the_timestamp_of_a_close_event_is_the_time_of_the_last_packet() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             Instant before = Instant.now();
@@ -110,7 +110,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void subscribers_still_get_events_if_an_observer_throws_or_another_subscription_is_closed() throws Exception {
+    void a_throwing_observer_or_a_closed_subscription_does_not_stop_events_for_other_subscribers() throws Exception {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };

@@ -63,7 +63,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void the_next_line_is_written_at_the_start_of_a_file_that_logrotate_truncated() throws IOException {
+    void logging_continues_at_offset_zero_after_logrotate_truncates_the_file() throws IOException {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 1000, 3)) {
             file.append("one\n".getBytes(US_ASCII));

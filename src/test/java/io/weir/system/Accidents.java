@@ -24,21 +24,22 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Injects faults ("accidents") into a node's files and configuration revisions. Afterwards the node must keep its
- * previous configuration, or refuse to start and report why.
+ * Injects a fault ("accident") into a node's files or configuration revisions, and repairs the files afterwards. The
+ * node must either keep its configuration, or refuse to start and report why.
  *
- * <p>Each accident first changes the access lists to block one test client and admit another. If a node later runs an
- * outdated configuration or loses its access lists, one of these two clients gets the wrong result, and the test fails.
- * Each accident ends with all files repaired.
+ * <p>Before the fault, the test changes the access lists to block one client and admit another. The connections of
+ * these two clients then reveal whether a node has lost its access lists or has reverted to an older configuration.
  */
 record Accidents(Site site, Traffic traffic, Feature accident) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The problem codes that no node may report once an injected fault is over. All of them concern the configuration
-     * or the stored state. Other problems may be left over from an earlier step of the scenario, so they are checked
-     * only when the scenario ends.
+     * The codes of problems with the configuration or the stored state. No node may report these problems once an
+     * injected fault has been repaired.
+     *
+     * <p>Other problem codes are checked only at the end of the scenario, because an earlier test step may have caused
+     * them.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -96,8 +97,9 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Changes the access lists. First pauses the listed test clients and waits for their connections to end, because
-     * the test could not tell whether a connection made during the change should be blocked.
+     * Changes the access lists. Before the change, pauses the two clients that test the lists, and waits for their
+     * connections to end. If these clients connected during the change, the test could not know whether the old or the
+     * new lists apply.
      */
     private void changeLists(ListFiles next, Runnable change) {
         traffic.pauseListedClients();
@@ -189,10 +191,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies an unwanted configuration on one node, and rolls it back on another node with {@code undo}.
+     * Applies an unwanted configuration on one node, and then calls {@code undo} on another node to roll it back.
      *
-     * <p>The fault {@code ROLLBACK_WITHOUT_DNS} makes the rollback harder. The original configuration then uses a host
-     * name, and the test deletes that name from /etc/hosts before the rollback.
+     * <p>With {@code ROLLBACK_WITHOUT_DNS}, the restored configuration contains a host name that no longer resolves,
+     * because the test has deleted it from /etc/hosts.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);
@@ -221,8 +223,11 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Starts a node while its file {@code cause} is damaged. The node may refuse to start. In that case its error must
-     * name the file, and it must start once {@code repair} has run.
+     * Starts a node that has a damaged file. The node is allowed to refuse to start, but then its error message must
+     * name the file.
+     *
+     * @param cause the damaged file
+     * @param repair repairs the file. After the repair, the node must start
      */
     private void startOrRefuse(Node node, Path cause, Runnable repair) {
         node.start();

@@ -16,7 +16,7 @@ record Address(int net, int host) {
     /** The network of the VIPs in scenarios with BGP. */
     static final int ROUTED = 3;
 
-    /** The network of the source addresses for full NAT, which BGP announces. */
+    /** The network that contains the source addresses for full NAT. The nodes announce this network with BGP. */
     static final int SOURCES = 4;
 
     static final List<Address> CLIENTS = List.of(new Address(16, 10), new Address(16, 11), new Address(16, 12));
@@ -35,7 +35,10 @@ record Address(int net, int host) {
             return this == V4 ? "-4" : "-6";
         }
 
-        /** The prefix that contains all clients behind the router, before and after NAT. */
+        /**
+         * Returns a prefix that covers all clients behind the router. It includes both their real addresses and their
+         * NAT addresses.
+         */
         String outside() {
             return this == V4 ? "10.16.0.0/12" : "fd00:10::/28";
         }

@@ -64,7 +64,8 @@ final class Client implements Runnable {
             connection.wasReset = failed instanceof SocketException;
             connection.failure = Optional.of(failed.toString());
         } finally {
-            // Reset the connection. After a timeout, a normal close would make the kernel retransmit for minutes.
+            // Close the socket with a RST. If the connection has timed out, a normal close would make the kernel
+            // retransmit for minutes.
             Connection.reset(socket);
             connection.clientEnded = history.now();
         }
@@ -73,8 +74,9 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // Send all opening bytes in one TCP segment. A server that uses SYN cookies may drop the first segment without
-        // creating a socket. It would then answer a second segment with an RST.
+        // Buffer the ClientHello and the OPEN request, to send them in one TCP segment. Two segments would be unsafe if
+        // the server uses SYN cookies: the server may drop the first without creating a socket, and then answer the
+        // second with a RST.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
@@ -117,7 +119,7 @@ final class Client implements Runnable {
 
     private void last() throws IOException {
         while (!connection.finishing) {
-            // Read during the pause, to notice a reset immediately.
+            // Pause by waiting for a read to time out. Unlike a sleep, a read notices a connection reset immediately.
             socket.setSoTimeout((int) PAUSE.toMillis());
             try {
                 throw new ProtocolException("an unexpected byte, " + read());

@@ -14,17 +14,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Simulates a cloud network, in which ARP announcements cannot move an address. A node takes a floating address by
- * running its address hook, a script that writes permanent neighbour entries on the router and the servers. After a
- * failover, these entries point to the old master until the new master's hook replaces them.
+ * Simulates a cloud network, in which gratuitous ARP cannot move a floating address to another node. Instead, the new
+ * VRRP master runs a script, the address hook. The script writes permanent neighbour entries on the router and the
+ * servers. Until the script has run, traffic still goes to the old master.
  */
 final class Cloud {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     /**
-     * The template of a node's address hook. Its format arguments are the directory that records which node owns each
-     * address, the node's name, and one shell {@code case} branch per address.
+     * The template of the shell script that moves floating addresses to a node. The first format argument is a
+     * directory, in which the script records the owner of each address. The second is the node's name. The third is the
+     * body of the {@code case} statement, with one branch per address.
      */
     private static final String HOOK = """
             cd %s || exit
@@ -71,7 +72,7 @@ final class Cloud {
                 .formatted(host.namespace(), device, mac);
     }
 
-    /** Waits until {@code master} owns every address that any node's hook has taken. */
+    /** Waits until the address hook script has moved all floating addresses to {@code master}. */
     void awaitRoutedTo(Node master) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
             String others = Run.shell("grep -rLx %s %s || true".formatted(master, owners));

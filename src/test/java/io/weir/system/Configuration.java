@@ -40,11 +40,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes the configuration file of a scenario.
+ * Generates the configuration file of a test scenario.
  *
- * @param lists the files that hold the access lists; empty until {@link Accidents} first creates them
- * @param hasNamedSource if true, each proxy has a source route that selects its clients by host name, and /etc/hosts
- *     lists that name. If false, the name is missing from /etc/hosts
+ * @param lists the access list files; empty until {@link Accidents} creates them
+ * @param hasNamedSource whether each proxy has a source route that matches clients by host name. The name is written to
+ *     /etc/hosts only if this is true
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
@@ -57,7 +57,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
-    /** The address that a source route's host name resolves to. It belongs to no client. */
+    /** The address of the host name that the test's source routes match on. No test client uses this address. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -183,7 +183,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         service.has(UDP) ? "[:tcp :udp]" : "[:tcp]");
     }
 
-    /** The proxy keys that enable a feature. */
+    /** Returns the configuration text that enables a feature in a proxy. */
     private String keys(Feature feature, Service service, String proxy) {
         return switch (feature) {
             case NAT, FULL_NAT, DSR -> ":mode :" + feature;
@@ -202,17 +202,17 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // With SMALL_BACKLOG, clients have to retransmit SYNs. With SERVER_RESETS, the server sends RSTs on
-            // purpose. The circuit breaker counts both as errors. So a service with either feature needs a high
-            // threshold, or the breaker would take its healthy servers out of use.
+            // Use a high error threshold with SMALL_BACKLOG or SERVER_RESETS. These features deliberately cause SYN
+            // retransmissions or RSTs, which the circuit breaker counts as errors. With a low threshold, the breaker
+            // would disable healthy servers.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // There are two ways to serve clients that run on a node: the :local-clients key, or lo in the list of
-            // interfaces. Each test service uses one of the two.
+            // To serve clients on the node itself, some test services set :local-clients. The other services need no
+            // key here, because they list lo among their interfaces.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // Weir enables :cross-family by default if a VIP has no target of the same address family. To test this
-            // default, half of the services omit the key.
+            // Some services omit :cross-family, to test its default. The default is true if a VIP has no target of the
+            // same address family.
             case CROSS_FAMILY ->
                 service.listsVips()
                                 && Stream.of(HOST_NAMES, TARGET_FILES, TARGETS_FROM_SRV)
@@ -263,9 +263,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // Several servers share one target file, which the configuration must name only once. So keep
-                        // the entry of only one server. That is server 2 for the source route, and server 0 for other
-                        // routes. Server 1 cannot be used, because Version.SERVER_REMOVED omits it.
+                        // The route's servers share one target file, and the configuration must name that file only
+                        // once. So emit the file's entry for just one server of the route: server 2 for BY_SOURCE,
+                        // otherwise server 0. Avoid server 1, because Version.SERVER_REMOVED omits it.
                         ? Stream.of(target(
                                         service,
                                         proxy,
@@ -309,8 +309,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         if (route == Route.DEFAULT && service.isBackup(server)) {
             keys.add(":backup true");
         }
-        // A service never has this many connections open. The limit is reached only if Weir wrongly keeps counting
-        // closed connections.
+        // Set a connection limit that the test traffic never reaches. If Weir hits this limit, it is wrongly counting
+        // closed connections as open.
         if (service.has(MAX_CONNECTIONS)) {
             keys.add(":max-connections 40");
         }
@@ -344,7 +344,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return "_%s._tcp.%s".formatted(proxy, hostName(service.server(server), family));
     }
 
-    /** Returns the options that give dnsmasq the scenario's SRV records; empty if it has none. */
+    /** Returns the dnsmasq options that define the scenario's SRV records, if there are any. */
     List<String> dnsRecords() {
         Set<String> records = new LinkedHashSet<>();
         for (Service service : scenario.services()) {

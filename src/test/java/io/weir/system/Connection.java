@@ -74,7 +74,7 @@ final class Connection {
             Opening opening,
             boolean isBlocked) {
 
-        /** The client's address as Weir sees it, which differs if the client is behind NAT. */
+        /** Returns the client's address as Weir sees it. For a client behind NAT, this is the translated address. */
         Address arrivesFrom() {
             return service.seen(client);
         }
@@ -117,7 +117,10 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /** When the client began its last complete exchange. The connection cannot have become idle before this time. */
+    /**
+     * The time at which the client sent its last successful request. The connection's idle time cannot have started
+     * earlier.
+     */
     volatile double lastExchange = NEVER;
 
     /** For a {@code :per-datagram} listener, this list has a separate record for each datagram that was answered. */
@@ -130,10 +133,7 @@ final class Connection {
     volatile double serverEnded = NEVER;
     volatile int bytesAfterFin;
 
-    /**
-     * For each server, the source address of the latest datagram that it received from this flow. The key is the
-     * server's index.
-     */
+    /** Maps a server's index to the source address that the server last saw on this UDP flow. */
     final Map<Integer, InetSocketAddress> datagramSources = new ConcurrentHashMap<>();
 
     /**

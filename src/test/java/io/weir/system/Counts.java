@@ -13,8 +13,8 @@ import java.util.Optional;
 final class Counts {
 
     /**
-     * How long to wait for the nodes' connection counts to match the servers' sockets. After a failover, a node probes
-     * the connections that it took over, to find out which have closed. That can take this long.
+     * The timeout for the nodes' connection counts to match the servers' sockets. It is long because after a failover,
+     * a node must first probe the connections that it took over, to find out which have closed.
      */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 
@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // "counts" has one entry per node. With VRRP, the master's own count must include every connection. Its
-        // connection limits and admin commands use only that count, so a correct sum over all nodes is not enough.
+        // With VRRP, check the master's connection count instead of the sum over all nodes. The master must count every
+        // connection itself, because connection limits and admin commands use only the local count.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -66,7 +66,10 @@ final class Counts {
                                 sockets));
     }
 
-    /** Whether a connection uses the proxy and the target of this entry in an admin API response. */
+    /**
+     * Whether the connection uses the proxy and the target named in {@code row}, which is part of an admin API
+     * response.
+     */
     static boolean belongsTo(Connection connection, JsonNode row) {
         Connection.Plan plan = connection.plan;
         return connection.server != Connection.NO_SERVER
@@ -77,8 +80,8 @@ final class Counts {
     }
 
     /**
-     * Whether this connection must appear in Weir's count of open connections. It need not appear if it may have been
-     * lost, if an idle timeout is about to reset it, or if it is half-closed in direct server return mode.
+     * Whether Weir must count this connection as open. Returns false in three cases: a fault may have broken the
+     * connection, its idle timeout has expired, or it is half-closed in direct server return mode.
      */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)
@@ -102,7 +105,10 @@ final class Counts {
                 && connection.failure.isPresent();
     }
 
-    /** Whether Weir may still count a connection to this target as open, because Weir did not see it end. */
+    /**
+     * Whether any connection to this target has ended without Weir noticing. Weir may still count such a connection as
+     * open.
+     */
     static boolean mayBeCounted(Site site, JsonNode row) {
         return site.history.connections().anyMatch(one -> belongsTo(one, row) && endedUnseen(one));
     }

@@ -82,9 +82,8 @@ final class DatagramClient implements Runnable {
     }
 
     /**
-     * Whether this client sends datagrams that exceed the MTU. An IPv6 client never does so if its service uses a
-     * tunnel. The client's fragments would leave no room for the tunnel header, and Weir cannot split an IPv6 fragment
-     * further.
+     * Whether this client sends datagrams that exceed the MTU. Returns false for an IPv6 client if Weir tunnels its
+     * packets. The tunnel header would make the client's fragments too large, and Weir cannot split IPv6 fragments.
      */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
@@ -98,10 +97,9 @@ final class DatagramClient implements Runnable {
         byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
         random.nextBytes(question);
         ByteBuffer.wrap(question).putChar((char) flow.id);
-        // Expect one send error if the client runs on a load balancer node and sends large IPv6 datagrams. The client's
-        // route uses the loopback interface, whose MTU is large, so the kernel does not fragment the first datagram. In
-        // IPv6 only the sender may fragment, so that datagram causes an ICMP error. The socket reports the error once,
-        // and from then on the kernel knows the path MTU.
+        // Tolerate one "packet too big" error if a client on a load balancer node sends large IPv6 datagrams. The
+        // client's kernel initially uses the large MTU of the loopback interface, so it does not fragment the first
+        // datagram. The resulting ICMPv6 error tells the kernel the real path MTU.
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {

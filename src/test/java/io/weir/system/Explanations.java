@@ -60,8 +60,8 @@ record Explanations(Site site, Traffic traffic) {
         if (!answer.path("proxy").asText().equals(plan.proxy())) {
             return false;
         }
-        // The least-connections algorithm also counts handshakes from the last two seconds, so its choice can change
-        // between the prediction and the connection.
+        // With least-connections, accept any target. The algorithm also counts the handshakes of the last two seconds,
+        // so its choice may have changed since "weir explain" made the prediction.
         if (service.has(LEAST_CONNECTIONS)) {
             return true;
         }

@@ -107,7 +107,7 @@ enum Feature {
     ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
     RESTORE(Kind.ACCIDENT),
 
-    /** The servers have only one address family, and some or all clients have the other. */
+    /** The servers use only IPv4 while some or all clients use IPv6, or the reverse. */
     CROSS_FAMILY(Kind.NEWER_OPTION),
     PER_DATAGRAM(Kind.NEWER_OPTION, ":per-datagram true"),
     RESET_IDLE(Kind.NEWER_OPTION, ":on-idle :reset"),
@@ -133,18 +133,18 @@ enum Feature {
     ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
-     * The kinds of features. These kinds apply to a whole scenario: NETWORK, SITE, NEWER_SITE, EVENT, NEWER_EVENT and
-     * ACCIDENT. The other kinds apply to a single service.
+     * The categories of features. A feature applies to a single service, unless its category is NETWORK, SITE,
+     * NEWER_SITE, EVENT, NEWER_EVENT or ACCIDENT. Those categories apply to the whole scenario.
      */
     enum Kind {
         NETWORK,
         /** A setting of the whole test site, such as the number of nodes or the XDP mode. */
         SITE,
-        /** A setting of the whole test site that the previous release of Weir does not support. */
+        /** Like {@link #SITE}, but for settings that were added after the last Weir release. */
         NEWER_SITE,
         EVENT,
 
-        /** An event during a scenario, such as a rebalance, that the previous release of Weir does not support. */
+        /** Like {@link #EVENT}, but for operations that were added after the last Weir release, such as a rebalance. */
         NEWER_EVENT,
         /** A fault in a node's files or configuration revisions. */
         ACCIDENT,
@@ -152,7 +152,7 @@ enum Feature {
         FAMILY,
         OPTION,
         TRAFFIC,
-        /** An option of a single service that the previous release of Weir does not support. */
+        /** Like {@link #OPTION}, but for options that were added after the last Weir release. */
         NEWER_OPTION;
 
         List<Feature> features() {
@@ -220,27 +220,29 @@ enum Feature {
             // - SOURCE_ADDRESSES, because a BGP setup already gives each node its own source addresses.
             // - The other four, because they need a VIP that is assigned to a node. With BGP, VIPs are only routed.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // With DSR, a server's RST (SERVER_RESETS) bypasses Weir, which would then count the connection as open for
-            // minutes. Weir refuses to combine DSR with the other features in this list.
+            // DSR excludes SERVER_RESETS because a server's RST would bypass Weir, and Weir would count the connection
+            // as open for minutes. The other features in this list are invalid in a DSR configuration.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // With two VRRP masters, both nodes have the VIP as a local address. A client or server on one node then
-            // cannot reach the other node through the VIP, so neither may run on the nodes.
+            // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
+            // address, so a packet sent to the VIP from one node would never reach the other node.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
-            // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the client expects the
-            // server to send first, both ends then wait forever, even without Weir.
+            // These two features together can hang a connection, even without Weir. A server with a full backlog may
+            // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send
+            // first.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // With SOURCE_NETWORKS, servers must not run on the nodes. Such a server sends its replies to the router,
-            // and the router may send them back to the same node. The replies then arrive on an unexpected interface.
-            // Weir does not update the flow from such replies, so it misses the server's FIN. See docs/full-nat.md.
+            // SOURCE_NETWORKS excludes servers that run on a node, because Weir could miss their FINs. The replies of
+            // such a server go to the router, and may return to the same node on an unexpected interface. Weir does not
+            // update the flow's state from packets on that interface. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
             case TARGETS_FROM_SRV -> List.of(PORT_RANGE, HOST_NAMES);
-            // Weir refuses to combine :address-hook with BGP. TWO_MASTERS needs hosts that resolve the VIPs by ARP.
+            // ADDRESS_HOOK excludes BGP because Weir rejects that configuration. It excludes TWO_MASTERS because that
+            // test relies on ARP, while the hook installs static neighbour entries.
             case ADDRESS_HOOK -> List.of(BGP, TWO_MASTERS);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
@@ -252,8 +254,7 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. Every feature must let at least some of a service's
-     * connections through.
+     * Whether this feature makes Weir refuse the given connection. No feature may refuse all connections of a service.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -16,14 +16,14 @@ import java.util.stream.Stream;
 final class History {
 
     /**
-     * A disruption, such as a failover, may also affect connections that were opened up to this many seconds before it.
-     * They may still be in their handshake, or not yet replicated.
+     * A disruption, such as a failover, may break recently opened connections, because they may be in their handshake
+     * or not yet replicated. A connection counts as recent for this many seconds.
      */
     private static final double LEAD_SECONDS = 2;
 
     /**
-     * How long connections may still fail after a VIP has moved. Neighbours must learn the new MAC address, and a
-     * listener on {@code :local} (all addresses of the host) must notice the VIP.
+     * How long connections may still fail after a VIP has moved to another node. Neighbours need this time to learn the
+     * new MAC address. Weir also needs it to detect the new VIP, if a proxy listens on all local addresses.
      */
     private static final double TRAIL_SECONDS = 1;
 
@@ -34,14 +34,14 @@ final class History {
         MAY_END,
         /** Open connections may be lost without notice. */
         MAY_BE_LOST,
-        /** New connections may fail, or be lost without notice, because packets move to another node. */
+        /** Traffic is moving to another node. New connections may fail or be silently lost. */
         MOVING,
         /**
          * The set of usable servers is changing. UDP flows may move to another server, and so may clients with session
          * persistence. Backup servers may be used.
          */
         POOL_CHANGES,
-        /** Weir must block the connections to which this rule applies. */
+        /** A server is out of service, so Weir must not send new connections to it. */
         FORBIDDEN
     }
 

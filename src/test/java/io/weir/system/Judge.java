@@ -83,9 +83,9 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // Just after a failover, also accept the nodes' own addresses as the NAT source address. This concerns only
-        // listeners without a configured address (NO_ADDRESS). Such a listener normally uses the VIP as the source, but
-        // the node may not know yet that it holds the VIP.
+        // During a failover, also accept a node's own address as the NAT source address. A listener without a
+        // configured address normally uses the VIP as the source. But the new master may not have detected yet that it
+        // holds the VIP.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -132,7 +132,7 @@ record Judge(History history) {
         return when(!unused.isEmpty(), DATAGRAMS_SPREAD, one, "; it got no answer from the servers " + unused);
     }
 
-    /** Compares each connection with the previous connection of the same client. */
+    /** Checks session persistence, by comparing the servers that each client's consecutive connections reached. */
     private void persistence(List<Violation> found) {
         Map<List<Object>, List<Connection>> clients = new HashMap<>();
         history.connections()
@@ -147,12 +147,12 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection respects session persistence: it must reach the same server as the client's previous
-     * connection, unless the pool of targets has changed.
+     * Whether a connection respects session persistence. It must reach the same server as the client's previous
+     * connection, unless the set of targets has changed.
      *
-     * <p>With BGP, several nodes are active, and replication between them takes up to {@code REPLICATION_SECONDS}.
-     * Suppose that a client opens connection A, and then connection B within that time. B's node may not know A's
-     * server yet, and may choose another. The client's next connection may then reach either server.
+     * <p>With BGP, the check is looser, because several nodes are active and replication takes up to {@code
+     * REPLICATION_SECONDS}. Two connections opened within that time may get different servers. Either server is then
+     * valid for the client's next connection.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -174,9 +174,9 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // The clients in LISTED_CLIENTS exist to test the access lists. Do not check table-based persistence for them.
-        // Such a client may open several connections at once before it has a table entry, and these connections can
-        // reach different servers.
+        // Skip the persistence check for the clients that test the access lists, unless persistence uses a hash. These
+        // clients may open several connections before Weir has stored a server for them, so the connections can reach
+        // different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -195,11 +195,12 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the two connections may have different targets. They may if the set of targets changed after the earlier
-     * connection began, but before both connections had a target.
+     * Whether two connections of one client may reach different servers despite session persistence. This is allowed if
+     * the set of targets changed between the start of {@code before} and the time when both connections had been
+     * served.
      *
-     * <p>The earlier connection can get its target last. With SNI routing, a silent client gets a target only when the
-     * wait for its TLS ClientHello times out.
+     * <p>Note that {@code before} can be served later than {@code after}, because SNI routing delays a connection that
+     * sends no TLS ClientHello.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -48,7 +48,10 @@ record ListFiles(Path directory, Address blocked) {
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** Returns a copy in which the denied and the allowed test client are swapped. */
+    /**
+     * Returns a copy in which the two test clients swap roles: the blocked client is admitted, and the admitted client
+     * is blocked.
+     */
     ListFiles swapped() {
         return new ListFiles(directory, admitted());
     }

@@ -60,9 +60,9 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
-        // Make ECMP hash on addresses, protocol and ports (policy 3). Policy 1 would reuse the hash that the sending
-        // socket stored in the packet, because a veth preserves that hash. The socket picks a new hash for each
-        // retransmission, so a connection would move between nodes.
+        // Make ECMP hash each packet's addresses, protocol and ports (hash policy 3). Policy 1 would move connections
+        // between nodes: on a veth, it reuses the hash of the sending socket, and that hash changes with each
+        // retransmission.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -141,7 +141,7 @@ final class Network {
         return link;
     }
 
-    /** The MAC address of the interface that has this fixed address. */
+    /** Returns the MAC address of a test interface. It is derived from the interface's static IP address. */
     static String mac(Address address) {
         return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
     }
@@ -222,7 +222,7 @@ final class Network {
         return host;
     }
 
-    /** A node's interface in a network. */
+    /** Returns the name of the interface that connects a node to the given network. */
     static String device(int net) {
         return net == Address.BACK ? "eth1" : "eth0";
     }
@@ -261,9 +261,9 @@ final class Network {
     }
 
     /**
-     * Queues 0.4 s of data on the slow link to the clients. The SYN-ACKs wait behind this data, so all SYNs reach the
-     * server before any handshake completes. Otherwise the first completed handshakes would fill the server's backlog,
-     * and the server would drop the later SYNs.
+     * Fills the queue of the slow link to the clients, to delay the SYN-ACKs by 0.4 s. All SYNs then reach the server
+     * before any handshake completes. Without the delay, completed handshakes would fill the server's backlog, and the
+     * server would drop the later SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

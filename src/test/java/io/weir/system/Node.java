@@ -101,7 +101,8 @@ final class Node {
     void configure(Configuration configuration) {
         lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook")));
         dnsRecords = configuration.dnsRecords();
-        // Make lookups of unknown names fail at once. If a DNS server runs on 127.0.0.1, it does not forward queries.
+        // Use 127.0.0.1 as the name server, so that lookups of unknown names fail at once. Either nothing listens
+        // there, or the test's own DNS server answers without forwarding the query.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }
@@ -207,7 +208,7 @@ final class Node {
             return List.of();
         }
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-        // Unlike Thread.print, this command includes the virtual threads.
+        // Use jcmd's Thread.dump_to_file, because Thread.print omits virtual threads.
         return Run.shell("timeout 30 %s %d Thread.dump_to_file -overwrite %s 2>&1 && cat %3$s || true"
                         .formatted(jcmd, processes.getLast().pid(), file("threads.txt")))
                 .lines()

@@ -112,8 +112,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Whether the connection's client, server or NAT source address is on this node's host. A source address from
-     * {@code :source-networks} does not count, because BGP can route it to any node.
+     * Whether the connection depends on this node, because the node hosts its client, its server or its NAT source
+     * address. Source addresses from {@code :source-networks} are ignored, because BGP can route them to any node.
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
@@ -145,10 +145,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to make the clients send to one master, and the servers to the other. Right now, all hosts send to
-            // the second master, because it announced the VIPs last. A host can switch masters if it repeats its ARP
-            // request. So expire the neighbour entries on one side only: either the clients' side or the servers. If
-            // both sides asked again, they would get the same replies and pick the same master.
+            // Try to make clients and servers use different masters. So far, all hosts use the second master, because
+            // it announced the VIPs last. Force either the clients' side or the servers to repeat ARP, which may switch
+            // them to the first master. If both sides repeated ARP, they would pick the same master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

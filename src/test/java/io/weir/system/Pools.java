@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. The wait has a deadline. Connections may
- * fail during the wait. Afterwards, tests expect new connections to go only to servers that are in use.
+ * Waits, with a timeout, until the nodes have taken a server out of service or have put it back. Tests tolerate failed
+ * connections during the wait. After the wait, new connections must go only to servers that are in service.
  */
 record Pools(Site site) {
 
@@ -52,7 +52,10 @@ record Pools(Site site) {
                         .findFirst()));
     }
 
-    /** Puts a failed server back into use as the manual describes, and waits until it has its configured weight. */
+    /**
+     * Waits until the service's servers are back in use after a failure. Where necessary, resets circuit breakers and
+     * cancels drains, as the manual tells an operator to do.
+     */
     void restore(Service service) {
         OPERATIONS_SUCCEED.await(
                 DETECTION,

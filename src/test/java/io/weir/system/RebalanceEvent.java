@@ -34,9 +34,9 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * The test closes all connections of one server, and then counts a service's remaining connections. If there are at
-     * least this many per node, the rebalance must reset some connections. With fewer, Weir may consider the service
-     * balanced, because it tolerates a difference of one connection.
+     * The minimum number of connections per node at which the test expects a rebalance to reset some of them. With
+     * fewer connections, Weir may consider the service balanced already, because it tolerates a difference of one
+     * connection.
      */
     private static final int ENOUGH = 6;
 
@@ -68,7 +68,8 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
             }
         }
-        // Skip the services in which all servers except server 0 are backups. One server alone cannot be rebalanced.
+        // Rebalancing needs at least two primary servers. Skip a service if its server 1 is a backup, because server 0
+        // is then the only primary.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
@@ -176,9 +177,9 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // After it resets N connections, the node waits for N new connections. Some clients never reconnect,
-            // because they have finished or now use another node. Open connections in their place, so that the node
-            // does not wait until its timeout.
+            // Open extra connections while the rebalance is waiting, so that it does not time out. The node expects one
+            // new connection for each connection that it has reset. But some test clients never reconnect, because they
+            // have finished or now use another node.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
@@ -201,11 +202,10 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the connections in {@code extra} that belong to this proxy and have stayed open since {@code time}. Omits
-     * connections whose client runs on a node.
+     * Returns the proxy's connections that have been open on the VRRP master since {@code time}. Considers only the
+     * list {@code extra}, and skips clients that run on a node.
      *
-     * <p>With VRRP, all returned connections pass through the master. With BGP, the test cannot tell which node carries
-     * a connection, so this method returns an empty list.
+     * <p>With BGP, returns an empty list, because the test cannot tell which node carries a connection.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

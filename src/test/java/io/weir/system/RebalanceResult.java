@@ -13,10 +13,13 @@ import java.util.stream.Stream;
 /** Compares a node's final report of one rebalance with the configured weights and with the test's sockets. */
 record RebalanceResult(Configuration configuration, Service service, String proxy, JsonNode report) {
 
-    /** As in the manual, a target is balanced if its connections differ from its share by at most this fraction. */
+    /**
+     * The fraction by which a target's connection count may differ from its ideal count and still be balanced. The
+     * value comes from the manual.
+     */
     private static final double TOLERANCE = 0.05;
 
-    /** Whether the node reports success, and every target has its share. */
+    /** Whether the node reports a successful rebalance, and every target has its expected share of the connections. */
     boolean isBalanced() {
         return hasStatus("balanced") && targets().allMatch(RebalanceResult::hasShare);
     }
@@ -48,7 +51,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     private boolean hasCorrectShares() {
-        // A target's connection limit can lower its share.
+        // Skip the check if the targets have connection limits. A limit can give a target fewer connections than its
+        // weight calls for.
         return service.has(Feature.MAX_CONNECTIONS) || pools().stream().allMatch(this::isSharedByWeight);
     }
 
@@ -71,8 +75,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Whether the report has counted all of {@code connections}. For each server, the report's {@code field} must be at
-     * least the number of these connections that go to that server.
+     * Whether the rebalance report accounts for all the given connections. If N of the connections go to a server, the
+     * report must show at least N for that server in the JSON field {@code field}.
      */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()
@@ -95,7 +99,10 @@ record RebalanceResult(Configuration configuration, Service service, String prox
         return report.path("targets").valueStream();
     }
 
-    /** Weir balances each group's IPv4 and IPv6 targets separately. */
+    /**
+     * Splits the report's targets into pools, one per target group and address family. Weir rebalances each pool
+     * separately.
+     */
     private Collection<List<JsonNode>> pools() {
         return targets()
                 .collect(groupingBy(target -> List.of(

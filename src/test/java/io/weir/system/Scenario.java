@@ -66,8 +66,8 @@ record Scenario(
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Adding an option to the enum Feature must not change the other choices that a seed produces. So each new
-            // option gets its own random generator. Only the options up to SOURCE_NETWORKS use the shared one.
+            // Each option declared after SOURCE_NETWORKS gets its own random generator. If a newly added option used
+            // the shared generator, it would change the other choices that existing seeds produce.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -79,12 +79,11 @@ record Scenario(
     }
 
     /**
-     * Inserts random "accidents" between the events. An accident is a fault in a file or in a revision (a version of
-     * the cluster's shared configuration). Scenarios with revisions are rare, so they get more accidents than other
-     * scenarios.
+     * Inserts random faults ("accidents") between the scenario's events. The faults affect files or configuration
+     * revisions. Few scenarios use revisions, so those scenarios get more faults.
      *
-     * <p>Accidents have their own random generator and never add other features. Inserting them therefore does not
-     * change the rest of the scenario.
+     * <p>The rest of the scenario stays the same, because this method uses its own random generator and adds no other
+     * features.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

@@ -73,8 +73,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second primary server, because retries never go to a backup on standby. Primaries are
-        // numbered before backups, starting at 0. So there is a second primary if server 1 is not a backup.
+        // A retry needs a second primary server, because retries never go to an inactive backup. Server 0 is the first
+        // primary, so check whether server 1 is a primary too.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -159,12 +159,11 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy's configuration lists NAT source addresses.
+     * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>In a failover, the NAT source address must move to the other node. If all hosts are on one switch, Weir
-     * normally uses a VIP as the source address, and VIPs move. But with CROSS_FAMILY, all VIPs may be IPv4 while the
-     * targets are IPv6, or the reverse. Weir would then use the node's own address, which does not move. So in that
-     * case the configuration must list a source address.
+     * <p>The source address must move to the other node in a failover. With ONE_SWITCH, Weir normally uses a VIP, which
+     * does move. With CROSS_FAMILY, however, there may be no VIP in the targets' address family. Weir would then fall
+     * back to the node's fixed address, so an explicit source address is needed.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

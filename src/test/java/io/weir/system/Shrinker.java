@@ -40,8 +40,8 @@ final class Shrinker {
     }
 
     /**
-     * Removes these parts (services, events or features) from the scenario, provided that the scenario still fails
-     * without them. If it does not, tries again with each half of the list.
+     * Tries to remove these parts (services, events or features) from a failing scenario. If the scenario still fails,
+     * the parts stay removed. Otherwise, this method calls itself for each half of the list.
      */
     private void drop(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());

@@ -10,7 +10,10 @@ interface Steering {
     /** Whether traffic is spread over all nodes. If so, a node that joins gets some of the existing connections. */
     boolean usesAllNodes();
 
-    /** Lets a ready node receive traffic. Waits until the node is a VRRP backup, or its BGP routes are installed. */
+    /**
+     * Makes a ready node available for traffic. With VRRP, the node becomes a backup. With BGP, this method waits until
+     * the node's routes are installed.
+     */
     void join(Node node);
 
     /** Waits until the other nodes have taken over the traffic of a node that went into standby or was unplugged. */

@@ -21,7 +21,7 @@ import us.bpsm.edn.parser.Parsers;
 /** Tests how the system test generates and minimizes scenarios, without running any node. */
 class SystemScenariosTest {
 
-    /** Maps each configuration key that has nested keys to the table in the manual that lists them. */
+    /** Maps a configuration key to the name of a table in the manual. That table lists the key's nested keys. */
     private static final Map<String, String> TABLES = Map.of(
             ":proxies", "PROXY",
             ":session-persistence", "PERSISTENCE",
@@ -88,7 +88,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void scenarios_for_an_earlier_version_omit_the_newer_keys() {
+    void scenarios_for_an_earlier_weir_version_omit_newer_configuration_keys() {
         String[] newerKeys = {
             ":optional", ":local-clients", ":cross-family", ":per-datagram", ":on-idle", ":srv", ":file"
         };

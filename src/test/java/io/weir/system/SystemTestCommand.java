@@ -86,9 +86,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>With {@code --against}, the scenario runs on an earlier Weir version, so it omits newer configuration keys. It
-     * also omits the features of kind ACCIDENT, such as damaged files, because they need newer commands. The option
-     * {@code --accidents} keeps those features.
+     * <p>The option {@code --against} tests an earlier Weir version, which lacks newer configuration keys and commands.
+     * The scenario then omits those keys. It also omits faults such as damaged files, which need the newer commands,
+     * unless {@code --accidents} is given.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

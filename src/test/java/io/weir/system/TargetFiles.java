@@ -33,7 +33,7 @@ record TargetFiles(Site site) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Whether the route gets this server from its target file instead of from the configuration. */
+    /** Whether this server is listed in the route's target file, rather than directly in the configuration. */
     static boolean lists(Service service, Route route, int server) {
         return service.has(Feature.TARGET_FILES) && !(route == Route.DEFAULT && service.isBackup(server));
     }
@@ -129,7 +129,9 @@ record TargetFiles(Site site) {
         ending.end();
     }
 
-    /** Waits until the target list that each node saves on disk no longer contains the removed server. */
+    /**
+     * Each node saves a copy of its target list on disk. Waits until the removed server is gone from all these copies.
+     */
     private void awaitStored(Service service) {
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,
@@ -144,8 +146,8 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * {@link #changeAround} temporarily removes server 1 from the target files. This method waits until all nodes list
-     * that server as a target again, in every route.
+     * Waits until all nodes list server 1 as a target again. Call this after adding that server back to the target
+     * files.
      */
     void awaitComplete() {
         for (Service service : services()) {

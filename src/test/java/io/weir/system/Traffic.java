@@ -66,8 +66,8 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Notes that the access list files now deny this client. Two clients test the access lists, and Weir must still
-     * serve the other one.
+     * Tells the traffic generator which of the two access list test clients is now blocked. The other client must still
+     * be served.
      */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
@@ -79,9 +79,8 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Opens connections from the two clients that test the access lists. The blocked client tries to connect each time,
-     * and the other client only sometimes. The frequent tries let the test notice if Weir admits the blocked client
-     * even briefly.
+     * Opens connections from the two clients that test the access lists. The blocked client connects on every call, so
+     * that the test notices even a brief gap in the blocking. The allowed client connects on about one call in five.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {

@@ -72,8 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, to check that no connection fails. The test ignores failures in the last
-     * {@code History.LEAD_SECONDS} before a disruptive event, so this wait must be longer than that.
+     * Lets traffic run for a while, to check that no connection fails. The wait must exceed {@code
+     * History.LEAD_SECONDS}, because the test ignores failures for that many seconds before each disruption.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -152,7 +152,9 @@ final class Trial {
         site.awaitSync();
     }
 
-    /** Connects many clients while the servers accept nothing. The clients must wait and then be served. */
+    /**
+     * Opens many connections while the servers are too busy to call accept(). Every client must eventually be served.
+     */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
         // During the burst, allow clients to change servers despite session persistence. If a busy server does not

@@ -87,11 +87,11 @@ final class Vrrp implements Steering {
      * Deletes the host's neighbour entries for the VRRP addresses, so that the host must resolve them again. Use this
      * while both nodes are master.
      *
-     * <p>The entries are deleted one by one, because "ip neighbour flush" repeats until the table is empty. On a busy
-     * host, the repetition could cause a second ARP request, which both masters would answer.
+     * <p>This method avoids "ip neighbour flush", which keeps deleting until the table is empty. That could trigger a
+     * second ARP request, which both masters would answer.
      *
-     * @param announcer the node that has just claimed the addresses. Before deleting, this method waits until the
-     *     entries point to that node
+     * @param announcer the node that has just claimed the addresses. The deletion waits until the host has learned this
+     *     node's MAC address
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

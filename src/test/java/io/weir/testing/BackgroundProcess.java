@@ -58,7 +58,7 @@ public final class BackgroundProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** The output so far, by lines. */
+    /** Returns the lines that the process has printed so far. */
     public List<String> said() {
         return List.copyOf(said);
     }
@@ -130,7 +130,9 @@ public final class BackgroundProcess implements AutoCloseable {
         }
     }
 
-    /** Also returns after a short time without output, so that the caller notices if the process has exited. */
+    /**
+     * Waits up to 100 ms for a new line of output. The timeout lets the caller check whether the process has exited.
+     */
     private void awaitNewLine() {
         try {
             if (newLines.tryAcquire(100, TimeUnit.MILLISECONDS)) {

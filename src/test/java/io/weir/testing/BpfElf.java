@@ -22,20 +22,26 @@ public final class BpfElf {
     private static final int SHT_REL = 9;
     private static final int STT_FUNC = 2;
 
-    /** Opcodes of RFC 9669. */
+    /** BPF instruction opcodes, as defined in RFC 9669. */
     private static final int CALL = 0x85;
 
     private static final int LOAD_WIDE = 0x18;
     private static final int MOVE_REGISTER = 0xbf;
 
-    /** In a call instruction, this source register value means a BPF-to-BPF call instead of a kernel helper call. */
+    /**
+     * Marks a call to another BPF function, as opposed to a kernel helper. This value appears in the source register
+     * field of the call instruction.
+     */
     private static final int PSEUDO_CALL = 1;
 
     private final ByteBuffer file;
     private final List<Section> sections;
     private final List<Symbol> symbols = new ArrayList<>();
 
-    /** The symbol of each relocation, by section and offset. */
+    /**
+     * Caches the ELF relocations. The outer key is a section index. The inner map gives the symbol that is referenced
+     * at each offset in that section.
+     */
     private final Map<Integer, Map<Integer, Symbol>> relocations = new HashMap<>();
 
     private record Section(int name, int type, int offset, int size, int link, int info) {}
@@ -110,8 +116,8 @@ public final class BpfElf {
             Instruction one = code.get(index);
             int at = function.start() + index * INSTRUCTION_BYTES;
             if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
-                // The call's immediate is an offset from a base. The base is the symbol of the call's ELF relocation.
-                // Without a relocation, the base is the call instruction itself.
+                // Find the called function. If the call has an ELF relocation, its immediate operand is relative to the
+                // relocation's symbol. Otherwise the operand is relative to the call instruction.
                 Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
                 callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
             } else if (one.opcode() == LOAD_WIDE) {

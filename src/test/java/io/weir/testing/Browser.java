@@ -23,7 +23,7 @@ public final class Browser implements AutoCloseable {
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** The value of Chromium's preference {@code session.restore_on_startup} that opens a list of URLs. */
+    /** Setting {@code session.restore_on_startup} to this value makes Chromium open a given list of URLs at startup. */
     private static final int OPEN_STARTUP_URLS = 4;
 
     /**
@@ -111,9 +111,11 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Speeds up the timers of pages opened from now on, so that a test need not wait for minutes. The page's clock
-     * jumps ahead only when a timer fires. If the clock ran fast all the time, a slow response would look like a
-     * timeout, and the page would report the Weir node as unreachable.
+     * Makes JavaScript timers fire {@code times} times faster in pages opened from now on, so that tests need not wait
+     * for minutes.
+     *
+     * <p>The page's clock runs at normal speed, and jumps ahead whenever a timer fires. With a constantly fast clock,
+     * the page would mistake a slow response from Weir for a timeout.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
@@ -135,7 +137,7 @@ public final class Browser implements AutoCloseable {
         post("/url", Map.of("url", url));
     }
 
-    /** Runs the body of a function in the page and returns its result. */
+    /** Runs JavaScript in the page, and returns the result. {@code script} is treated as a function body. */
     public JsonNode run(String script, Object... arguments) {
         return post("/execute/sync", Map.of("script", script, "args", List.of(arguments)));
     }

@@ -49,11 +49,11 @@ public final class BuiltProgram {
                 // Map the CDS archive at a fixed address. By default, the JVM picks a random address and must rewrite
                 // the archive's pointers at each start.
                 words.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
-                // Huge pages avoid page faults, at the cost of more memory. Turn off the page size log, because the JVM
-                // prints a warning to stdout if the kernel has no huge pages.
+                // Use huge pages, which reduce page faults but need more memory. Also disable the JVM's "pagesize" log,
+                // which would print a warning to stdout on kernels without huge pages.
                 words.addAll(List.of("-XX:+UseTransparentHugePages", "-Xlog:pagesize=off"));
-                // A test's node runs for seconds, so inlining costs the compiler more time than it saves. Loops are
-                // compiled early instead.
+                // Make the JIT compiler inline less and compile loops earlier. In tests, Weir runs for only a few
+                // seconds, so inlining costs more time than it saves.
                 words.addAll(List.of("-XX:C1MaxInlineSize=8", "-XX:Tier3BackEdgeThreshold=5000"));
             }
         }
@@ -62,7 +62,10 @@ public final class BuiltProgram {
         return words;
     }
 
-    /** Chooses the class archive as the launcher does. Released versions have no separate archive for commands. */
+    /**
+     * Returns the class data sharing archive that the ./weir script would use: weir.jsa to start a node, and
+     * commands.jsa for other commands. Falls back to weir.jsa if commands.jsa is missing, as it is in older releases.
+     */
     private static Path archive(Path target, String... arguments) {
         boolean startsNode = arguments.length == 0 || arguments[0].equals("run") || arguments[0].startsWith("-");
         Path forCommands = target.resolve("commands.jsa");

@@ -40,12 +40,12 @@ public final class CannedCluster implements Cluster {
         status = of(ClusterNode.State.ALIVE);
     }
 
-    /** Makes a requested cluster sync time out for these peers. */
+    /** Simulates slow peers: a request to synchronize the cluster will time out for these peers. */
     public void fallBehind(NodeId... peers) {
         behind = Set.of(peers);
     }
 
-    /** Simulates these peers dying during a requested cluster sync. */
+    /** Simulates peer failures: a request to synchronize the cluster will report that these peers have died. */
     public void lose(NodeId... peers) {
         gone = Set.of(peers);
     }

@@ -103,11 +103,7 @@ public final class Chromedriver implements AutoCloseable {
         throw new IOException("chromedriver does not start: " + all);
     }
 
-    /**
-     * One command of the WebDriver protocol.
-     *
-     * @return the value in the answer
-     */
+    /** Sends a WebDriver command, and returns the "value" field of the response. */
     JsonNode call(String method, String path, Optional<Object> body) {
         return place.in(() -> {
             HttpURLConnection connection =

@@ -46,8 +46,8 @@ final class CommandConnections {
     private static final class Handler extends URLStreamHandler {
 
         /**
-         * A URL that still uses the JDK's own HTTP handler, because it is created before this handler is installed.
-         * {@link #withOriginalHandler} copies the JDK's handler from this URL.
+         * A dummy URL that holds a reference to the JDK's built-in HTTP handler, for use by {@link
+         * #withOriginalHandler}. The URL is created before this class replaces the built-in handler.
          */
         private final URL original;
 

@@ -20,8 +20,9 @@ public final class DirectCommands {
     public record Result(int status, String output, String errors) {}
 
     /**
-     * Runs a command line in a network namespace. Start a process instead if the command needs signals, a terminal, its
-     * own environment or another user, or if the test reads its log messages.
+     * Runs a weir command inside this JVM, in the given network namespace. Do not use this method if the command needs
+     * signals, a terminal, its own environment or another user. Those cases need a separate process, as do tests that
+     * read the command's log.
      */
     public static Result commandLine(Path namespace, String... arguments) {
         StringWriter output = new StringWriter();

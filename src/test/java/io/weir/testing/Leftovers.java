@@ -50,8 +50,8 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // Also remove the nodes' files in /run/weir. Their names include the name of the node's bpffs directory, so
-        // search for the given name anywhere in the file name.
+        // Also remove the files that the test's nodes left in /run/weir. Match "name" anywhere in the file name,
+        // because these files are named after the path of the node's bpffs directory.
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

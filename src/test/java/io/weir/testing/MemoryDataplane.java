@@ -36,8 +36,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A data path in memory. Like the kernel's maps, it outlives the engine. Only the engine's thread may use its tables;
- * any thread may read {@link #writes}.
+ * An in-memory fake of the BPF data path. Like pinned BPF maps, its tables survive a restart of the engine. Only the
+ * engine's thread may use the tables, but any thread may read {@link #writes}.
  */
 public final class MemoryDataplane implements Dataplane {
 
@@ -74,12 +74,15 @@ public final class MemoryDataplane implements Dataplane {
     public volatile Function<Write, String> refusal =
             write -> "the kernel refused " + write.getClass().getSimpleName();
 
-    /** Selects writes that take effect but still throw. The engine must cope with such a false error. */
+    /**
+     * Selects the writes that are applied and then throw an exception anyway. This tests how the engine handles a
+     * spurious error.
+     */
     public volatile Predicate<Write> lies = write -> false;
 
     public volatile boolean unreadable;
 
-    /** Whether the consistency check of {@link #strict} allows a reference to a group that has no targets. */
+    /** If true, references to empty target groups do not fail the consistency check. See {@link #strict}. */
     public volatile boolean emptyGroups;
 
     /** A latch that blocks every write until it is released. */
@@ -92,7 +95,7 @@ public final class MemoryDataplane implements Dataplane {
     private final Map<String, Attachment> attachments;
     private final Map<Slots, Set<Integer>> distinct = new HashMap<>();
 
-    /** Creates a data path that does not report how it is attached. */
+    /** Creates a fake data path that reports no attached interfaces. */
     public MemoryDataplane() {
         this(false, Map.of());
     }
@@ -103,9 +106,9 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     /**
-     * Creates a data path that checks its tables for dangling references after each write. Use it only if the test's
-     * thread runs the engine. If the engine had its own thread, a failed check would kill that thread, and the test
-     * would wait forever for the engine's answer.
+     * Creates a fake data path that checks its tables for dangling references after each write. Use it only if the
+     * engine runs on the test's thread. Otherwise a failed check would kill the engine's thread, and the test would
+     * hang.
      */
     public static MemoryDataplane strict() {
         return new MemoryDataplane(true, Map.of());

@@ -14,7 +14,10 @@ public final class Namespaces implements AutoCloseable {
     private final String prefix;
     private final List<String> names = new ArrayList<>();
 
-    /** Creates no namespace yet. {@code prefix} keeps the names distinct from those of concurrent tests. */
+    /**
+     * Creates an empty set of namespaces. Their names will start with {@code prefix}, to avoid clashes with concurrent
+     * tests.
+     */
     public Namespaces(String prefix) {
         this(prefix, "");
     }
@@ -30,7 +33,7 @@ public final class Namespaces implements AutoCloseable {
         Run.command("ip", "netns", "add", name);
         names.add(name);
         Run.command("ip", "-n", name, "link", "set", "lo", "up");
-        sysctl(path(role), "net.ipv4.ip_forward=0"); // a new namespace inherits this setting from the host
+        sysctl(path(role), "net.ipv4.ip_forward=0"); // otherwise the host's value would be inherited
         return path(role);
     }
 

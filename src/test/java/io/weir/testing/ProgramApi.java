@@ -117,7 +117,7 @@ public final class ProgramApi {
                 .toList();
     }
 
-    /** The signature without modifiers that do not matter to callers. */
+    /** Returns the signature of a method or constructor. Only the modifiers that affect callers are included. */
     private static String signature(Executable member) {
         String parameters = Arrays.stream(member.getGenericParameterTypes())
                 .map(parameter -> parameter.getTypeName())

@@ -10,8 +10,8 @@ import java.util.List;
 public final class Run {
 
     /**
-     * "ip link" may print this line, and still succeed, while a test in another JVM adds or deletes a namespace. This
-     * happens because ip opens every file in /run/netns to find the name of a veth peer's namespace.
+     * A harmless error message from "ip link". It can appear while another test adds or deletes a network namespace,
+     * because ip opens every file in /run/netns to look up namespace names. The command still succeeds.
      */
     public static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
 

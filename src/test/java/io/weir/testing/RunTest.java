@@ -9,7 +9,8 @@ class RunTest {
 
     @Test
     void a_harmless_error_of_ip_link_is_removed_from_the_command_output() {
-        // While a network namespace is only half created, "ip link" prints "Peer netns reference is invalid".
+        // Provoke the harmless error "Peer netns reference is invalid". "ip link" prints it if a network namespace is
+        // only partly created.
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """
                 mount -t tmpfs none /run
                 ip netns add peer

@@ -18,8 +18,8 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * The number of random test cases is divided by this factor. CI runs fewer cases, because its fixed seeds find no
-     * new bugs. Local runs use all cases.
+     * The number of random test cases is divided by this factor in quick runs and in CI. CI needs fewer cases because
+     * it always uses the same seeds, so it finds no new bugs.
      */
     private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
@@ -84,7 +84,7 @@ public final class Seed {
                 .flatMap(Optional::stream)
                 .findAny();
         if (failure.isPresent()) {
-            throw failure.get(); // rethrown here, because the thread pool would wrap the failure and lose its message
+            throw failure.get(); // throw outside the thread pool, which would wrap the error and lose its message
         }
     }
 

@@ -4,16 +4,16 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfProgram;
 
 /**
- * Generates test traffic by running an XDP program on frames. The program rewrites each frame and redirects it to an
- * interface. The XDP program under test then receives the frames as if they came from a real NIC.
+ * Generates test traffic with a helper XDP program. The helper fills in each frame and redirects it to an interface.
+ * The XDP program under test then receives the frames as if they came from a real NIC.
  */
 public sealed interface FrameSource extends AutoCloseable permits LiveFrames, RelayedFrames {
 
     /**
-     * Opens a source that uses BPF_F_TEST_XDP_LIVE_FRAMES, or an AF_XDP socket if the kernel refuses that flag. Open,
-     * use and close the source in the network namespace of the program's output interface.
+     * Opens a frame source. It uses BPF_F_TEST_XDP_LIVE_FRAMES if the kernel accepts that flag, and an AF_XDP socket
+     * otherwise. All calls, including this one, must be made in the network namespace of the output interface.
      *
-     * @param program the XDP program. This method runs it once, to find out whether the kernel accepts the flag
+     * @param program the XDP program that generates the frames. This method runs it once, to test the flag
      */
     static FrameSource of(BpfProgram program, int frameBytes) {
         LiveFrames live = new LiveFrames(program, frameBytes);

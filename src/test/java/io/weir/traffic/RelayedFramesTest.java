@@ -26,7 +26,10 @@ class RelayedFramesTest {
 
     private static final int FRAMES = 10_000;
 
-    /** Two BPF programs. One numbers frames from 1 and sends them, and the other sums the numbers that it receives. */
+    /**
+     * The source of two BPF programs. The sender writes a sequence number into each frame, starting at 1. The receiver
+     * adds up these numbers.
+     */
     private static final String PROGRAMS = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A Prometheus registry must get the same metrics as the text page. */
+/** Tests that a Prometheus client registry exports the same metrics as the /metrics endpoint. */
 class MetricsCollectorTest {
 
     private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
@@ -78,7 +78,7 @@ class MetricsCollectorTest {
     }
 
     @Test
-    void a_metric_that_appears_after_the_collector_was_registered_can_be_scraped_by_name() {
+    void the_prometheus_registry_finds_a_metric_that_was_added_after_registration() {
         cluster = Cluster.NONE.status();
         registry.register(metrics.collector());
         assertThat(Collections.list(registry.metricFamilySamples()))

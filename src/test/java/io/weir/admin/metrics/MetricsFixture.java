@@ -21,7 +21,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A metrics page that reads an engine snapshot and counters, which each test can change. */
+/**
+ * The base class of the metrics tests. It builds the metrics page from fake state and counters that tests can change.
+ */
 abstract class MetricsFixture {
 
     static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);

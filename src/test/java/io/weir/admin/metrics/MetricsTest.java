@@ -104,7 +104,6 @@ class MetricsTest extends MetricsFixture {
 
     @Test
     void the_metrics_page_shows_the_results_of_configuration_reloads() {
-        // It has a count for each result and the time of the last successful reload.
         assertThat(read().value("lb_config_last_reload_successful")).isEqualTo(1);
         assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(1_000.5);
@@ -154,7 +153,6 @@ class MetricsTest extends MetricsFixture {
 
     @Test
     void the_metrics_page_shows_the_state_of_the_cluster() {
-        // The state includes the node counts, flow replication and refusals.
         cluster = CannedCluster.of(ClusterNode.State.DEAD);
         Exposition text = read();
         assertThat(text.value("lb_cluster_up")).isEqualTo(1);

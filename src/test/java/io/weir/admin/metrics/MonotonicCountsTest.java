@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void values_are_remembered_only_for_the_last_16384_removed_metrics() {
+    void at_most_16384_removed_metrics_keep_their_last_value() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));
@@ -52,9 +52,9 @@ class MonotonicCountsTest {
         assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
     }
 
-    /** The counts of removed targets are remembered, up to a limit. This test exceeds the limit. */
+    /** Counters are kept for at most 16,384 removed targets. This test removes more, to force an eviction. */
     @Test
-    void counts_of_discovered_targets_are_forgotten_before_those_of_configured_targets() {
+    void counters_of_auto_discovered_targets_are_evicted_before_counters_of_configured_targets() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
         counts.settle(Map.of("web", first), _ -> false); // "web" was removed, but still has connections
@@ -70,7 +70,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_key_counts_as_removed_only_if_a_scrape_did_not_update_it() {
+    void a_metric_is_treated_as_removed_only_if_it_is_missing_from_a_whole_scrape() {
         Map<Integer, long[]> rows = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", rows, "removed", rows));
 

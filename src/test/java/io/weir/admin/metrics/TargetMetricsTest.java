@@ -16,7 +16,6 @@ class TargetMetricsTest extends MetricsFixture {
 
     private static final Endpoint THREE = Endpoint.of("10.0.0.3", 8080);
 
-    /** New connections are also broken down by proxy. */
     @Test
     void packets_bytes_and_connections_are_reported_for_each_target() {
         Exposition text = read();
@@ -118,8 +117,8 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     /**
-     * Asserts that a histogram has two samples: one in the range ({@code above}, {@code atMost}], and one that falls
-     * only into the +Inf bucket.
+     * Asserts that a histogram has two samples. The first is greater than {@code above} and at most {@code atMost}. The
+     * second is greater than {@code atMost}.
      */
     private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
         Exposition text = read();
@@ -166,7 +165,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     @Test
-    void the_source_port_limit_of_an_ipv4_target_ignores_ipv6_nat_addresses() {
+    void only_ipv4_nat_addresses_count_towards_the_source_port_limit_of_an_ipv4_target() {
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, ONE)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")

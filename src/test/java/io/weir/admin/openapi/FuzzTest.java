@@ -94,7 +94,6 @@ class FuzzTest {
 
     @Test
     void random_requests_cause_no_internal_error() {
-        // send() also checks that a refused request changes nothing.
         Seed.times(1, random -> {
             try (Rig rig = new Rig()) {
                 RouteTable table = rig.table();
@@ -145,7 +144,8 @@ class FuzzTest {
             JsonNode operation = route.map(
                             found -> contract.operation(found.method().name(), found.path()))
                     .orElseGet(
-                            () -> contract.operation("GET", "/api/v1/status")); // all operations share one error schema
+                            // any route will do: all share one error schema
+                            () -> contract.operation("GET", "/api/v1/status"));
             contract.assertFits(contract.answerOf(operation, status), Rig.json(response), what);
         }
     }

@@ -123,7 +123,7 @@ class AdminApiTest {
     }
 
     @Test
-    void source_and_backend_rate_limits_are_set_separately_and_one_delete_removes_both() {
+    void source_and_backend_rate_limits_are_set_separately_but_deleted_together() {
         rig.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
         JsonNode both = Rig.json(rig.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
 
@@ -239,8 +239,7 @@ class AdminApiTest {
     }
 
     @Test
-    void the_api_refuses_a_request_body_that_it_cannot_safely_parse() {
-        // The cases are a wrong content type, an oversized body and a deeply nested body.
+    void the_api_refuses_a_wrong_content_type_and_oversized_or_deeply_nested_bodies() {
         assertThat(rig.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);

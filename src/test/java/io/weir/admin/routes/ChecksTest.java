@@ -65,7 +65,7 @@ class ChecksTest {
                 ", \"timeout-ms\": 60000, \"verify-tls\": true, \"interval-ms\": 60000, \"healthy-threshold\": 1 | true",
                 ", \"type\": \"https\"                       | false"
             })
-    void any_address_can_be_checked_once_with_custom_options(String options, boolean passes) {
+    void an_on_demand_health_check_accepts_any_address_and_custom_options(String options, boolean passes) {
         String target = "127.0.0.1:" + server.getAddress().getPort();
         var answer = rig.post("/api/v1/checks", "{\"target\": \"" + target + "\"" + options + "}");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);

@@ -33,8 +33,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void the_cluster_status_is_reported_as_disabled_on_a_standalone_node() {
-        // The node also refuses a sync request.
+    void a_standalone_node_reports_clustering_as_disabled_and_refuses_a_sync_request() {
         assertThat(get("status").path("status").asText()).isEqualTo("disabled");
         assertThat(get("status").path("node-id").isNull()).isTrue();
         assertThat(get("status").path("cluster-size").asInt()).isZero();

@@ -43,11 +43,12 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void a_compact_page_shortens_similar_connections_and_has_the_same_next_page() {
+    void the_compact_connection_list_abbreviates_similar_rows_and_keeps_the_paging_cursor() {
         JsonNode full = Rig.json(rig.get("/api/v1/connections?limit=6"));
         JsonNode compact = Rig.json(rig.get("/api/v1/connections/compact?limit=6"));
 
-        // The fourth and sixth connection are like the second. The others differ in their target or SNI route.
+        // Rows 3 and 5 have the same target and SNI route as row 1 (counting from 0). So each is abbreviated to an
+        // array that refers to row 1.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)

@@ -128,7 +128,7 @@ class EventsTest {
         assertThat(rig.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /** The list omits weight changes. */
+    /** Each force() call causes a health event and a weight event. The list of recent events omits weight events. */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
@@ -254,7 +254,8 @@ class EventsTest {
                 for (int i = 0; i < 20_000; i++) {
                     rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
                 }
-                // Reading from the socket unblocks the server's writer, which then notices that it has lost events.
+                // Read some data to unblock the server's write. Only then can the server notice that this client has
+                // missed events.
                 reader.socket.getInputStream().skip(1 << 16);
             }
             assertThat(dropped()).isEqualTo(1);

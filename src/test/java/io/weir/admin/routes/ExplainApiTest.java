@@ -16,7 +16,8 @@ class ExplainApiTest {
             for (Failure failure : Failure.values()) {
                 rig.failures.add(failure, 40_000, Instant.now());
             }
-            // The list of failed connections does include the hint.
+            // /connections/failed suggests running "weir explain". The response of /explain itself must omit that
+            // suggestion.
             assertThat(rig.get("/api/v1/connections/failed").body()).contains("'weir explain' shows the address");
             assertThat(rig.get("/api/v1/explain?client=198.51.100.7&vip=192.0.2.80:80")
                             .body())

@@ -54,8 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_refuses_to_add_a_file_of_targets() {
-        // The error names the CLI command to use instead.
+    void the_api_refuses_to_add_a_target_list_file_and_suggests_a_cli_command() {
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(
@@ -66,7 +65,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void a_discovered_target_cannot_be_changed_and_the_error_names_its_source() {
+    void changing_a_target_from_an_srv_record_fails_with_an_error_that_names_the_record() {
         var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
         rig.engine.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(

@@ -25,7 +25,9 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 class ShortConnectionTest {
 
-    /** The number of two-valued fields that {@link #entry} varies, and that the short form omits. */
+    /**
+     * The number of connection fields that a {@link ShortConnection} omits. The test tries two values for each field.
+     */
     private static final int SHARED = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {
@@ -48,8 +50,9 @@ class ShortConnectionTest {
     }
 
     @Test
-    void a_compact_page_is_parsed_to_the_same_connections_for_every_combination_of_fields() throws IOException {
-        // The numbers descend, so that a short form without source or totals follows a full view that has them.
+    void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
+        // Each number is a bit mask that selects a connection's fields. Descending order puts the connections with a
+        // NAT source and traffic totals first. This checks that later connections do not inherit those two fields.
         List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),
@@ -62,7 +65,8 @@ class ShortConnectionTest {
                 .mapToObj(i -> ConnectionRoutes.view(page.connections().get(i), page.source(i)))
                 .toList();
 
-        // A field that is added to the view must vary here too, or a short form could lose it unnoticed.
+        // Check that the test data has at least two values for every ConnectionView field. Otherwise the test would not
+        // notice if the compact format lost a newly added field.
         for (RecordComponent field : ConnectionView.class.getRecordComponents()) {
             assertThat(expected.stream()
                             .map(view -> ReflectionSupport.invokeMethod(field.getAccessor(), view))

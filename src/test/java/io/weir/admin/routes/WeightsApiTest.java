@@ -47,7 +47,7 @@ class WeightsApiTest {
     }
 
     @Test
-    void a_weight_change_can_name_an_sni_route_or_a_source_route_in_its_query_parameters() {
+    void a_query_parameter_selects_the_sni_route_or_source_route_for_a_weight_change() {
         rig.routeByName();
         rig.post(WEB + "routes", "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
 

@@ -220,7 +220,7 @@ class AccessTest {
     }
 
     @Test
-    void a_node_without_an_api_key_lets_a_wildcard_origin_read_but_not_write() throws IOException {
+    void the_cors_wildcard_allows_only_reads_if_no_api_key_is_configured() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
         try (Rig rig = new Rig(settings)) {
             String[] origin = {"Origin", "https://evil.example"};

@@ -153,7 +153,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void the_error_message_does_not_contain_the_wrong_key() {
+    void the_error_message_does_not_reveal_the_rejected_api_key() {
         Authenticator callers = callers(Optional.of(KEY));
         assertThatThrownBy(() -> callers.admit(Access.READ, caller(NEIGHBOUR, "X-API-Key", "another-systems-key")))
                 .hasMessage("the key is not valid");

@@ -43,7 +43,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void the_content_security_policy_allows_only_the_pages_own_files() {
+    void the_content_security_policy_allows_only_dashboard_files() {
         try (Rig rig = new Rig()) {
             HttpResponse<String> page = rig.get("/");
             assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())

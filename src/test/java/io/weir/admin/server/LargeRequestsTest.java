@@ -30,8 +30,8 @@ class LargeRequestsTest {
     }
 
     /**
-     * Sends the request twice, to check that the first request releases its memory reservation. Each request reserves
-     * the server's whole budget for request bodies, so a leak would block the second request.
+     * Sends the request twice, to check that a refused request releases its reserved memory. Each request needs the
+     * server's whole memory budget for bodies, so a leak would block the second request.
      */
     @Test
     void a_body_with_too_many_json_values_is_refused_with_413() {

@@ -115,7 +115,7 @@ class ReachTest {
             Cluster forget                                     DELETE cluster/nodes/{node}
             """;
 
-    /** The Java API operations whose equivalent is a Unix signal and not an HTTP request. */
+    /** The Java API operations that need no HTTP route, because a Unix signal does the same. */
     private static final Set<String> BY_SIGNAL = Set.of("Operations close");
 
     @Test

@@ -126,8 +126,8 @@ class NodeClientTest {
 
     @Test
     void a_409_response_for_a_full_table_is_an_error() throws IOException {
-        // The node answers 409 both for "the table is full" and for "the change was already made". The client must not
-        // mistake the first for the second.
+        // The client may ignore a 409 that means "the change was already made". This 409 means "the table is full", so
+        // the client must report it.
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");

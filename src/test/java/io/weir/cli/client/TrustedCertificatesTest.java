@@ -126,7 +126,6 @@ class TrustedCertificatesTest {
                         + " cannot be used: the file has no certificate; name a PEM file\n");
     }
 
-    /** The exit code is 4. */
     @Test
     void a_command_that_changes_state_is_refused_if_its_api_key_is_read_only() throws IOException {
         Path reading = file("reading");

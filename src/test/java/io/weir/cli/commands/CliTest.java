@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_refuses_an_invalid_file_unless_the_file_names_a_custom_pin_path() {
+    void detach_accepts_an_invalid_configuration_file_only_if_it_sets_a_custom_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();
@@ -279,7 +279,6 @@ class CliTest {
         assertThat(err.toString()).isEqualTo("weir: nothing is pinned under /none\n");
     }
 
-    /** The tables are always aligned. The table of interfaces is printed only with -v. */
     @Test
     void status_prints_aligned_tables_and_lists_interfaces_only_if_verbose() {
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);

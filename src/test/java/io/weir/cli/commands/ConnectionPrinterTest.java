@@ -54,7 +54,10 @@ class ConnectionPrinterTest {
                 .put("idle-sec", 3);
     }
 
-    /** The second page only has shorter values, so it gets no heading. The third page adds the column SNI ROUTE. */
+    /**
+     * Page 2 fits into the columns of page 1, so the heading is not repeated. Page 3 adds the column SNI ROUTE, so it
+     * gets a new heading.
+     */
     @Test
     void the_heading_is_printed_again_if_a_later_page_adds_a_column() throws IOException {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
@@ -87,10 +90,11 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void a_connection_list_that_ends_before_its_last_page_is_reported_as_a_failure() throws IOException {
-        // Simulate a node that dies after the first page. Stopping a real node when output appears would be too late,
-        // because the CLI requests the second page before it prints the first. The node is also an older one, which
-        // lacks the path connections/compact.
+    void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
+        // This fake server simulates a node that dies after sending the first page. A real node could not be stopped in
+        // time, because the CLI prefetches the second page.
+        //
+        // Like an older Weir version, the server answers 404 for connections/compact.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
@@ -124,8 +128,8 @@ class ConnectionPrinterTest {
 
     @ParameterizedTest
     @CsvSource({"404, true", "429, false", "500, false", "503, false"})
-    void the_older_endpoint_is_used_only_if_the_compact_endpoint_returns_404(int status, boolean fallsBack)
-            throws IOException {
+    void the_cli_falls_back_to_the_plain_connection_list_only_if_the_compact_list_returns_404(
+            int status, boolean fallsBack) throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(3);

@@ -30,7 +30,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_long_list_begins_like_a_short_list_and_has_each_connection_once() {
+    void raising_the_row_limit_keeps_the_first_rows_and_lists_no_connection_twice() {
         rig.flows.add(6_500);
         assertThat(run("connections")).isEqualTo(ExitCode.DONE);
         List<String> shortList = out.toString().lines().limit(1 + 1_000).toList();

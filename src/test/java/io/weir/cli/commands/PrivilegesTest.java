@@ -27,8 +27,8 @@ class PrivilegesTest {
                 "1000 | 0000000000000000 | 00000000a80435fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root",
                 "0    | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which this root process has dropped"
             })
-    void the_error_lists_the_missing_capabilities(String user, String effective, String bounding, String message) {
-        // The error suggests sudo only if sudo would help.
+    void the_error_lists_the_missing_capabilities_and_suggests_sudo_only_if_it_would_help(
+            String user, String effective, String bounding, String message) {
         assertThat(Privileges.missing(status(user, effective, bounding)))
                 .hasValueSatisfying(problem -> assertThat(problem).startsWith(message));
     }

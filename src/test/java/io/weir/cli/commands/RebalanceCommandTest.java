@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RebalanceCommandTest extends NodeCommandFixture {
 
-    /** Gives two targets 10 connections each. Their weights are 70 and 30, so the second target has 4 too many. */
+    /** Gives two targets 10 connections each. With their weights of 70 and 30, a balanced split would be 14 and 6. */
     @BeforeEach
     void connect() {
         rig.flows.add(21);
@@ -25,7 +25,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_dry_run_prints_the_plan_and_resets_nothing() throws IOException {
+    void a_dry_run_of_rebalance_prints_the_plan_and_resets_no_connections() throws IOException {
         rig.vips = Map.of();
         assertThat(run("rebalance", "web", "--dry-run", "--yes")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualToNormalizingWhitespace("""
@@ -43,7 +43,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void nothing_is_reset_without_confirmation() {
+    void rebalance_resets_no_connections_without_confirmation() {
         assertThat(run("rebalance", "web")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("no terminal", "--yes");
         services.answer = Optional.of("n");
@@ -54,7 +54,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
 
     /** Also checks that a second rebalance finds nothing to reset. */
     @Test
-    void a_rebalance_reports_its_resets_as_json() throws IOException {
+    void rebalance_reports_the_number_of_reset_connections_as_json() throws IOException {
         rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
         services.answer = Optional.of("y");
         assertThat(json("rebalance", "web", "--json").path("message").asText())
@@ -78,7 +78,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(run("rebalance", "web", "--rate", "0")).isEqualTo(ExitCode.USAGE);
     }
 
-    /** The test blocks the rebalance after 2 resets. It then sends SIGTERM, which ends a JVM just as Ctrl-C does. */
+    /** The test blocks the rebalance after 2 connection resets. It then sends SIGTERM to simulate Ctrl-C. */
     @Test
     @Tag("slow")
     void an_interrupted_rebalance_prints_the_number_of_resets() throws IOException {

@@ -76,7 +76,10 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .isEqualTo(ExitCode.USAGE);
     }
 
-    /** A plain {@code apply} sends the parent revision, so that the node can refuse an outdated file. */
+    /**
+     * {@code weir apply} normally sends the revision on which the file is based, so that the node can refuse an
+     * outdated file. {@code --restore} must skip that check.
+     */
     @Test
     void restoring_a_backup_sends_no_parent_revision() throws IOException {
         run("history", "current");
@@ -131,7 +134,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .containsExactly(warnings.getFirst());
     }
 
-    /** The hint about {@code --from} goes to standard error. */
+    /** The command also prints a usage hint, which must go to standard error. */
     @Test
     void cluster_invite_prints_only_the_join_command_on_standard_output() {
         rig.operations.replace(node(":api-key \"" + KEY + "\""));
@@ -195,7 +198,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         assertThat(changedTargets()).hasSize(1);
     }
 
-    /** The address may be followed by ":any". */
+    /** A target without a port can be written as "ADDRESS" or as "ADDRESS:any". */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
     void a_target_without_a_port_can_be_removed_by_its_address(String target) {

@@ -32,8 +32,8 @@ class SetupCloudTest extends SetupFixture {
     }
 
     /**
-     * With --address-hook, the source NAT address may be outside all local subnets, because the hook makes the cloud
-     * provider route the address to this host.
+     * The NAT source address 10.7.0.81 is outside all local subnets. That is allowed with --address-hook, because the
+     * hook makes the cloud provider route the address to this host.
      */
     @Test
     void setup_uses_the_routing_table_to_choose_the_interface_of_an_off_subnet_nat_address() {

@@ -127,8 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_cancelled_join_warns_that_the_token_is_used_up() {
-        // A join with --dry-run also warns of this.
+    void a_cancelled_or_dry_run_cluster_join_warns_that_the_token_is_used_up() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -143,7 +142,8 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void a_join_mentions_weir_backend_only_if_the_cluster_uses_dsr(String options, boolean isMentioned) {
+    void joining_a_cluster_suggests_the_backend_command_only_if_the_cluster_uses_dsr(
+            String options, boolean isMentioned) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));

@@ -112,8 +112,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void a_node_can_join_with_a_configuration_that_has_no_comments() {
-        // The joining node must still get its own source address.
+    void a_joining_node_gets_its_own_source_address_even_if_the_configuration_has_no_comments() {
         assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSources("10.9.0.2");

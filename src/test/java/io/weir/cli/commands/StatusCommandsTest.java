@@ -83,7 +83,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_prints_the_same_tables_for_an_older_node_without_the_summary_of_pools() throws IOException {
+    void status_prints_the_same_tables_if_an_older_node_lacks_the_pools_endpoint() throws IOException {
         rig.routeByName();
         count();
         ProxyStatus web = rig.operations.status().proxies().getFirst();
@@ -108,7 +108,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_fails_if_the_node_has_the_summary_of_pools_but_cannot_send_it() throws IOException {
+    void status_fails_if_the_pools_endpoint_returns_503() throws IOException {
         HttpServer busy = HttpServer.create(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answerAsOlderNode);
         busy.createContext("/api/v1/pools", exchange -> {

@@ -132,7 +132,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void undrain_explains_how_to_release_a_target_that_was_forced_unhealthy() {
+    void the_undrain_command_explains_how_to_clear_a_health_override() {
         assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
                 .isZero();
         assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);

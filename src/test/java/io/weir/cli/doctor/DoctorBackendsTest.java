@@ -22,8 +22,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the backend checks of {@code weir doctor}. The backend host can reach the clients through the load balancer or
- * through another router. It has several addresses, each with its own routing table.
+ * Tests the backend checks of {@code weir doctor}. One host simulates all backends, with an address and a routing table
+ * for each. A backend can thus reply to clients through the load balancer or through another router.
  */
 @LabTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -101,8 +101,8 @@ class DoctorBackendsTest {
     }
 
     /**
-     * Doctor must report an unreachable backend. This host is the VRRP backup, so replies must not pass through it.
-     * Doctor must therefore also report a backend that replies through this host.
+     * Doctor must report unreachable backends. It must also report a backend that replies through this host, because
+     * replies must go through the VRRP master.
      */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {

@@ -45,7 +45,7 @@ class DoctorTest {
 
     @Test
     void doctor_tells_an_unprivileged_user_to_run_it_with_sudo() throws IOException {
-        // It must not claim that no data path is attached.
+        // Without root, doctor cannot inspect the data path. It must not wrongly report the data path as detached.
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             List<Finding> findings = examine("""
                     {:name "web" :listen {:interfaces ["lo"] :port 80}
@@ -58,7 +58,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_check_that_throws_becomes_a_warning() {
+    void doctor_reports_an_exception_in_one_of_its_checks_as_a_warning() {
         assertThat(new Doctor(new SetupHost(), true).examine(directory, () -> {
                     throw new IllegalStateException("no rights");
                 }))
@@ -66,7 +66,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_link_local_backend_is_tested_through_the_interface_named_in_its_zone() {
+    void doctor_probes_a_link_local_backend_through_the_interface_in_the_ipv6_zone_id() {
         assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

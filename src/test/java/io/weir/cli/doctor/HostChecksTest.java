@@ -33,7 +33,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_host_limit_causes_a_warning_at_90_percent_usage() throws IOException {
+    void doctor_warns_when_a_host_resource_reaches_90_percent_of_its_limit() throws IOException {
         write("proc/net/stat/arp_cache", "entries allocs\n00000384 00000001\n");
         write("proc/sys/net/ipv4/neigh/default/gc_thresh3", "1000\n");
         write("proc/sys/net/netfilter/nf_conntrack_count", "899\n");
@@ -67,7 +67,7 @@ class HostChecksTest {
     }
 
     @Test
-    void the_kernel_is_judged_by_its_probed_features_and_not_by_its_release() throws IOException {
+    void doctor_checks_the_kernel_by_probing_features_instead_of_by_version_number() throws IOException {
         write("sys/kernel/btf/vmlinux", "");
         assertThat(judge("5.14.0-503.el9", Optional.of(List.of())).level()).isEqualTo(Finding.Level.GOOD);
         assertThat(judge("6.12.0", Optional.of(List.of(KernelFeature.TIMERS))))
@@ -84,7 +84,7 @@ class HostChecksTest {
                 .getFirst();
     }
 
-    /** A NIC that is down is a problem. Large receive offload (LRO) is a warning. */
+    /** Doctor reports a NIC that is down at level PROBLEM, and large receive offload (LRO) at level WARNING. */
     @ParameterizedTest
     @CsvSource({
         "false, false, PROBLEM, no carrier",
@@ -101,7 +101,7 @@ class HostChecksTest {
     }
 
     @Test
-    void the_doctor_command_reports_only_drops_for_which_it_knows_a_fix() {
+    void doctor_reports_dropped_packets_only_if_it_can_suggest_a_fix() {
         assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
                         warning("95 of 100 connection slots are in use: raise :max-connections"),

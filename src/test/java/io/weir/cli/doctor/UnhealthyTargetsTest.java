@@ -42,12 +42,12 @@ class UnhealthyTargetsTest {
     }
 
     @Test
-    void targets_that_the_doctor_has_already_reported_are_left_out() {
+    void doctor_does_not_report_an_unhealthy_target_a_second_time() {
         assertThat(examine(2, 2, "", Set.of(List.of("web", "10.0.0.2:80")))).containsExactly(warning(FAILS + REMEDY));
     }
 
     @Test
-    void a_node_without_an_admin_api_is_skipped() {
+    void doctor_skips_the_query_for_unhealthy_targets_if_the_admin_api_is_disabled() {
         String checked =
                 "{:proxies [{:name \"web\" :listen {:port 80} :health-check {} :default-target \"10.0.0.1:80\"}]}";
         assertThat(UnhealthyTargets.examine(ConfigFile.parse(checked, "weir.edn"), Set.of()))
@@ -61,7 +61,10 @@ class UnhealthyTargetsTest {
                 .endsWith(warning("3 more backends are unhealthy: 'weir health' lists all"));
     }
 
-    /** After an upgrade, the node may still run the old version. The file is a recorded response of such a node. */
+    /**
+     * After an upgrade, a new {@code weir doctor} may query a node that still runs the old version. This test replays
+     * an admin API response that was recorded from an old version.
+     */
     @Test
     void unhealthy_targets_are_listed_even_if_the_node_runs_an_older_release() throws IOException {
         byte[] health = Files.readAllBytes(Path.of("src/test/resources/io/weir/cli/doctor/health-dce33878.json"));
@@ -88,7 +91,11 @@ class UnhealthyTargetsTest {
         }
     }
 
-    /** Examines a node whose first {@code unhealthy} targets fail their checks. */
+    /**
+     * Starts a node with failing targets, and returns the findings of {@code weir doctor}.
+     *
+     * @param unhealthy the number of targets that fail their health checks
+     */
     private static List<Finding> examine(int targets, int unhealthy, String keys, Set<List<String>> reported) {
         String proxies = """
                 :proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :health-check {} :default-target [%s] %s}]
@@ -107,7 +114,7 @@ class UnhealthyTargetsTest {
                                     number <= unhealthy
                                             ? new Checked(Status.UNHEALTHY, "HTTP 500")
                                             : new Checked(Status.HEALTHY, ""))))));
-            // Wait until the engine has handled the check results. Any command does that, so this one is arbitrary.
+            // This call serves only as a barrier: it returns after the engine has processed the health check results.
             rig.operations.enableStatistics(true);
             String settings = ":settings {:admin-api {:enabled true :port %d}}"
                     .formatted(URI.create(rig.admin.url()).getPort());

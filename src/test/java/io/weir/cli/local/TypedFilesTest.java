@@ -152,8 +152,10 @@ class TypedFilesTest {
     }
 
     /**
-     * Checks the files that a configuration refers to. The check also loads the BPF programs, which is slow, and does
-     * so again for each new {@link Desired} instance. So equal configurations share one instance here.
+     * Returns the problems with the files that a configuration refers to.
+     *
+     * <p>For speed, equal configurations share one {@link Desired} instance, because the check loads the BPF programs
+     * again for each new instance.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(

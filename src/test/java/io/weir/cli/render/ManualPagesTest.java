@@ -25,7 +25,7 @@ class ManualPagesTest {
     }
 
     @Test
-    void text_is_escaped_so_that_no_line_is_a_roff_request() {
+    void man_page_text_is_escaped_so_that_roff_does_not_interpret_it_as_commands() {
         assertThat(ManualPages.text(".profile\n'a' \\ `b`\n-c")).isEqualTo("\\&.profile\n\\&'a' \\e b\n\\-c");
     }
 }

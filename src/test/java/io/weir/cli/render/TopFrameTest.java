@@ -95,7 +95,10 @@ class TopFrameTest {
                 "bytes-to-client-per-sec":0.0}],"failed-without-target-per-sec":{"b":3.0}}""");
     }
 
-    /** A failure normally counts for its target. If no target was chosen, the failure counts for the proxy. */
+    /**
+     * A failed connection is shown in the row of its target. If the connection failed before a target was chosen, it is
+     * shown for the proxy.
+     */
     @Test
     void failure_rates_are_shown_for_targets_and_for_proxies() throws IOException {
         TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));

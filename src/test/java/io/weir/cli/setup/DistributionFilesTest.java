@@ -30,7 +30,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void an_address_is_written_to_a_drop_in_only_if_networkd_manages_its_interface() {
+    void setup_writes_an_address_to_a_networkd_drop_in_only_if_networkd_manages_the_interface() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.add(List.of("192.0.2.80/32 dev lo", "2001:db8::80/128 dev lo", "192.0.2.81/32 dev absent"));
         assertThat(dropIns.files()).containsOnlyKeys(root.resolve(DROP_IN));
@@ -51,7 +51,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void an_interface_that_is_commented_out_in_the_keepalived_file_gets_no_drop_in() {
+    void setup_writes_no_networkd_drop_in_for_an_interface_that_is_commented_out_in_keepalived_conf() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("""
                 vrrp_instance clients {
@@ -68,7 +68,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void networkd_is_told_to_keep_foreign_routes_only_if_it_is_running() throws IOException {
+    void setup_configures_networkd_to_keep_foreign_routes_only_if_networkd_is_running() throws IOException {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepRoutes();
         assertThat(dropIns.files()).isEqualTo(Map.of());
@@ -78,10 +78,10 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** Also checks that BIRD's configuration is found if it is /etc/bird.conf instead of in a subdirectory. */
+    /** This test also checks that the undo plan restarts BIRD if setup had replaced /etc/bird.conf. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
-        // The undo plan also stops and starts BIRD.
+        // Simulate an earlier setup that replaced bird.conf and created two networkd files.
         write("etc/bird.conf", "");
         write("etc/bird.conf.old", "");
         write("etc/weir/setup-record", """

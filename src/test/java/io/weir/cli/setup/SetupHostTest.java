@@ -49,7 +49,7 @@ class SetupHostTest {
     }
 
     @Test
-    @Tag("lab") // needs root, and the user that Debian's BIRD package creates
+    @Tag("lab") // needs root and the system user "bird"
     void bird_configuration_files_are_written_without_following_symlinks() throws IOException {
         UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
         Path secret = Files.writeString(etc.resolve("shadow"), "secret");
@@ -71,7 +71,7 @@ class SetupHostTest {
     }
 
     @Test
-    @Tag("lab") // needs root, because other users may not probe at all
+    @Tag("lab") // only root can send address probes
     void a_failed_address_probe_is_logged_as_a_warning() {
         Logger logger = (Logger) LoggerFactory.getLogger(SetupHost.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests how one node divides the health checks with its peers. */
+/** Tests how the nodes of a cluster split the health checks among themselves, from the view of one node. */
 class DividedChecksTest extends FactExchangeFixture {
 
     private static final FactKey HEALTH = new FactKey(TARGET, Kind.HEALTH);
@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void nodes_that_divide_the_health_checks_send_a_healthy_result_only_once() {
+    void a_healthy_result_is_gossiped_only_once_when_health_checks_are_split_among_nodes() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));

@@ -47,7 +47,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_counts_the_connections_of_a_dead_peer_for_ten_more_seconds() {
+    void a_drain_keeps_counting_the_connections_of_a_peer_for_ten_seconds_after_the_peer_dies() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_dead_peer_remains_part_of_a_drain_for_two_check_intervals() {
+    void a_drain_stops_waiting_for_a_dead_peer_after_two_polling_intervals() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -126,7 +126,8 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // The peer's cancellation overrides the restored drain, even though the cancellation has a very old timestamp.
+        // The node restores a saved drain at startup. A peer then cancels the drain. The cancellation must take effect
+        // despite its very old timestamp.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

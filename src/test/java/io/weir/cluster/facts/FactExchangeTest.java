@@ -46,7 +46,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_sends_its_target_state_to_a_peer_only_if_their_checksums_differ() {
+    void a_node_sends_target_state_to_a_peer_only_if_the_peer_has_a_different_state_checksum() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         FactFrame.Digest nothing = new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of());
         exchange.received(PEER, FactWriter.digest(nothing), at(1));

@@ -66,8 +66,8 @@ class FactStoreTest {
     }
 
     @Test
-    void the_state_of_a_target_does_not_expire_while_a_peer_confirms_it() {
-        // Only the peer ("owner") has the target in its configuration.
+    void stored_target_state_does_not_expire_while_a_peer_keeps_refreshing_it() {
+        // "owner" is the store of a peer. The target is configured on that peer, but not on this node.
         FactStore owner = new FactStore(INTERVAL);
         owner.configured(Set.of(KEY.target()), 0);
         owner.put(KEY, DOWN, 0, 0);
@@ -97,7 +97,7 @@ class FactStoreTest {
 
     @Test
     void the_state_of_an_unknown_target_is_kept_until_the_target_is_configured() {
-        // The first call of configured() returns the state that was stored for the target. The second call does not.
+        // Store a health report before its target is configured. configured() must then return the report exactly once.
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

@@ -19,8 +19,9 @@ import javax.crypto.spec.HKDFParameterSpec;
 
 /**
  * An independent implementation of version 1 of the cluster protocol, as it was released. It shares no protocol code
- * with Weir, so that changes to Weir cannot affect it. The frame types are 0 (identity), 1 (data), 2 (ask) and 3
- * (answer).
+ * with Weir, so that changes to Weir cannot affect it.
+ *
+ * <p>The frame types are 0 (identity), 1 (data), 2 (acknowledgement request) and 3 (acknowledgement).
  */
 final class FirstVersion {
 

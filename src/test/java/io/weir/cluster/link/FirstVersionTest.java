@@ -86,7 +86,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_second_capability_byte_is_encoded_at_the_end_of_a_node_identity() throws IOException {
+    void the_identity_message_ends_with_a_second_byte_of_capability_flags() throws IOException {
         Identity first = identity("caller", 3);
         Identity.Standing standing = new Identity.Standing(false, List.of(7), List.of());
         Identity present =
@@ -101,7 +101,7 @@ class FirstVersionTest {
                     .returns(true, node -> node.has(Capability.CLOSE_FLAGS))
                     .returns(standing, Identity::standing);
         }
-        for (String second : List.of("01", "ff", "01ff")) { // later versions may add bits and fields
+        for (String second : List.of("01", "ff", "01ff")) { // unknown flags and extra bytes are ignored
             assertThat(Identity.of(HexFormat.of().parseHex(earlier + second))).isEqualTo(present);
         }
     }
@@ -146,7 +146,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_answers_a_recorded_protocol_version_1_handshake_with_exactly_the_recorded_bytes() throws IOException {
+    void a_node_reproduces_the_server_side_of_a_recorded_version_1_handshake_byte_for_byte() throws IOException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         Session session = new Handshake(identity("called", 4), Pair.ONE, false, repeating(0x22), () -> {
                     throw new AssertionError("version 1 has no ephemeral keys");
@@ -180,7 +180,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_caller_that_requires_forward_secrecy_refuses_a_node_of_version_1() throws Exception {
+    void a_client_that_requires_forward_secrecy_refuses_a_server_with_protocol_version_1() throws Exception {
         FirstVersion called = first(Pair.CALLED, 0x22, toCalled.out, toCaller.in);
         CompletableFuture<Session> calling = Pair.async(toCalled.in, () -> caller(true));
         assertThatThrownBy(called::answer).isInstanceOf(IOException.class);
@@ -188,7 +188,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_that_requires_forward_secrecy_refuses_a_version_1_caller() throws Exception {
+    void a_server_that_requires_forward_secrecy_refuses_a_client_with_protocol_version_1() throws Exception {
         CompletableFuture<Session> answering = Pair.async(
                 toCaller.in,
                 () -> Pair.handshake(Pair.CALLED, Pair.ONE, true)

@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void the_handshake_uses_the_first_shared_key_in_the_keyring_of_the_client() throws IOException {
+    void the_handshake_uses_the_first_client_key_that_the_server_also_has() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }

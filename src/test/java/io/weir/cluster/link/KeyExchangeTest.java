@@ -47,7 +47,7 @@ class KeyExchangeTest {
      * recording with every key that can be derived from the pre-shared key.
      */
     @Test
-    void a_recorded_session_cannot_be_decrypted_with_the_shared_key() throws IOException {
+    void a_leaked_pre_shared_key_cannot_decrypt_a_recorded_session() throws IOException {
         Pair pair = pair(new Pipe(), new Pipe());
         byte[] hello = Arrays.copyOf(pair.toCalled.all(), HELLO_BYTES);
         byte[] callers = pair.toCalled.all();
@@ -60,10 +60,12 @@ class KeyExchangeTest {
         assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
-    /** A control for the previous test: the same decryption succeeds with version 1, which has no key exchange. */
+    /**
+     * Protocol version 1 has no forward secrecy, so a recorded session can be decrypted. This test shows that the
+     * decryption code of the forward secrecy test works.
+     */
     @Test
-    void the_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
-        // Version 1 lacks forward secrecy.
+    void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
         Pipe toCalled = new Pipe();
         Pipe toCaller = new Pipe();
         Handshake called = Pair.handshake(Pair.CALLED, Pair.ONE);
@@ -152,7 +154,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_node_replies_with_its_own_protocol_version_if_the_caller_is_newer() throws IOException {
+    void a_server_replies_with_its_own_protocol_version_if_the_client_offers_a_newer_version() throws IOException {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(

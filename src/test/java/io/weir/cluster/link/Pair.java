@@ -36,7 +36,7 @@ final class Pair {
                 new NodeId(name), UUID.randomUUID(), new PeerAddress("127.0.0.1", 7946), Duration.ofSeconds(1));
     }
 
-    /** Returns a keyring with one key for each argument. Each key is that byte repeated 32 times. */
+    /** Returns a keyring with one key per argument. Each key consists of 32 bytes that all equal the argument. */
     static Keyring keys(int... bytes) {
         StringBuilder text = new StringBuilder();
         for (int b : bytes) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RefusedConnectionsTest extends LinksFixture {
 
     @Test
-    void a_sender_with_another_key_is_refused_and_counted() throws IOException {
+    void a_connection_with_the_wrong_cluster_key_is_refused_and_counted() throws IOException {
         Links to = listener(Pair.ONE);
         Links from = sender(Pair.TWO);
         from.send(address(to), LinkKind.CONTROL, number(1));
@@ -66,7 +66,7 @@ class RefusedConnectionsTest extends LinksFixture {
     }
 
     @Test
-    void a_caller_that_gives_up_before_the_listener_starts_is_not_counted_as_refused() throws IOException {
+    void a_connection_that_closes_before_the_node_starts_accepting_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -102,11 +102,11 @@ class RefusedConnectionsTest extends LinksFixture {
     }
 
     /**
-     * Opens more idle connections than the limit on pending handshakes allows. They come from the same address as the
-     * real peer, which must still be able to connect.
+     * The test opens enough idle connections to exceed the limit on pending handshakes. A real peer with the same
+     * source address must still be able to connect.
      */
     @Test
-    void many_idle_connections_from_strangers_do_not_stop_a_peer_from_connecting() throws IOException {
+    void many_idle_unauthenticated_connections_do_not_stop_a_peer_from_connecting() throws IOException {
         Links to = listener(Pair.ONE);
         List<Socket> silent = new ArrayList<>();
         try {

@@ -13,7 +13,7 @@ class ConfigFrameTest {
 
     @Test
     void a_frame_is_readable_with_or_without_vrrp_roles() {
-        // The roles are an optional last field, because older versions do not send them.
+        // The list of VRRP roles is the last field of the frame. It is optional, because older versions do not send it.
         ConfigFrame frame = new ConfigFrame.Serves("ab", true, List.of("backup", "master"));
 
         assertThat(frame.bytes()).startsWith(WITHOUT_ROLES);

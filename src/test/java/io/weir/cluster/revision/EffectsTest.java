@@ -40,7 +40,7 @@ class EffectsTest {
     }
 
     @Test
-    void the_change_summary_takes_ipv6_targets_of_an_ipv4_vip_into_account() {
+    void the_change_summary_includes_ipv6_targets_behind_an_ipv4_vip() {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))

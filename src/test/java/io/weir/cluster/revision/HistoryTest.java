@@ -11,9 +11,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. One history
- * wins, and the revisions that only the other one has are lost. In these tests, revision N of the winning history has
- * the timestamp N.
+ * Tests the detection of lost configuration revisions. If the revision histories of two nodes diverge, the cluster
+ * keeps one history. A revision is lost if it exists only in the discarded history.
+ *
+ * <p>In these tests, revision N of the kept history has the timestamp N.
  */
 class HistoryTest {
 
@@ -67,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_with_different_access_lists_conflict_until_a_second_revision_exists() {
+    void differing_initial_access_lists_are_a_conflict_only_until_the_configuration_is_changed() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -84,7 +85,7 @@ class HistoryTest {
      * from an older Weir version that stores only the text.
      */
     @Test
-    void two_initial_revisions_do_not_conflict_if_only_one_stores_the_access_lists() {
+    void two_initial_revisions_do_not_conflict_just_because_one_omits_the_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -104,8 +105,9 @@ class HistoryTest {
     }
 
     @Test
-    void a_conflicting_revision_is_reported_as_lost_even_if_its_parent_is_very_old() {
-        // The parent is revision 1. Revisions 2 to 10 have already been pruned from the history.
+    void a_revision_that_branches_off_a_very_old_revision_is_still_reported_as_lost() {
+        // The conflicting revision "other" branches off revision 1. Revisions 2 to 10 have been pruned from the
+        // history.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
@@ -114,7 +116,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_settled_conflict_between_initial_revisions_is_not_reported_again() {
+    void a_resolved_conflict_between_the_initial_configurations_of_two_nodes_is_not_reported_again() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

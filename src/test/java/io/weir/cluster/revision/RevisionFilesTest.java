@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RevisionFilesTest {
 
-    /** A revision in format 1. Every later version must be able to read it. */
+    /** A configuration revision in version 1 of the file format. All future Weir releases must be able to read it. */
     private static final String FORMAT_1 = """
             weir-revision 1
             number 1
@@ -40,7 +40,7 @@ class RevisionFilesTest {
     Path state;
 
     @Test
-    void a_revision_in_format_1_is_read_completely() throws IOException {
+    void all_fields_are_read_from_a_revision_file_in_format_version_1() throws IOException {
         Files.writeString(directory.resolve(ID), FORMAT_1);
         RevisionFiles files = open();
 
@@ -72,11 +72,11 @@ class RevisionFilesTest {
     }
 
     /**
-     * The file "running" records which configuration revision the node last ran. Weir pads this file with zeros. This
-     * test omits the zeros, and Weir must still accept the file.
+     * The file "running" records which configuration revision the node last ran. Weir normally pads this file with
+     * zeros, but must also accept it without padding, as in this test.
      */
     @Test
-    void a_run_record_in_format_1_can_be_read() throws IOException {
+    void the_last_running_revision_is_read_from_a_state_file_in_format_version_1() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"
@@ -87,7 +87,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void the_running_revision_and_its_parent_are_rewritten_if_their_files_are_deleted() throws IOException {
+    void deleted_files_of_the_running_revision_and_its_parent_revision_are_recreated() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision second = after(first, "second");

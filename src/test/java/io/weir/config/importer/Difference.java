@@ -11,10 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A change in behavior that the importer reported. Tests compare it with the differences that they observe.
+ * A difference in behavior between the original load balancer and Weir, as reported by the importer. Tests compare the
+ * reported differences with the observed ones.
  *
- * @param line the number of the reported line
- * @param ports the affected listener ports; empty for all
+ * @param line the line number in the imported file
+ * @param ports the affected listener ports; empty if all ports are affected
  */
 public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
@@ -24,7 +25,10 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** Returns the differences that the importer reported. Leaves out remarks that have no {@link Effect}. */
+    /**
+     * Returns the differences in behavior that the importer reported. Includes only importer messages that have an
+     * {@link Effect}.
+     */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects.stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))
@@ -33,8 +37,8 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Take the ports from the "bind" and "listen" lines of the original file, because the importer may have skipped
-        // a listener. Use the ports of the imported services only if those lines yield none.
+        // Collect the affected ports from the "bind" and "listen" lines of the original file. The imported services are
+        // only a fallback, because the importer may have skipped a listener.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

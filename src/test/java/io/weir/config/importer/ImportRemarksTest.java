@@ -44,7 +44,7 @@ class ImportRemarksTest extends ImportFixture {
             N include deny.d/*.conf; => may keep clients out
             V blklst_group_name bad => unknown
             """)
-    void unsupported_directives_are_reported_in_the_remarks_and_the_generated_file(String input, String cause)
+    void unsupported_directives_are_listed_in_both_the_import_report_and_the_generated_file(String input, String cause)
             throws Exception {
         Import imported = imported(input);
 
@@ -90,8 +90,8 @@ class ImportRemarksTest extends ImportFixture {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void an_import_that_admits_more_clients_or_omits_a_service_is_marked_as_breaking(String input, String cause)
-            throws Exception {
+    void an_import_is_flagged_as_a_breaking_change_if_it_loosens_access_rules_or_omits_a_service(
+            String input, String cause) throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
 

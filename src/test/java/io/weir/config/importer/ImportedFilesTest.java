@@ -44,7 +44,7 @@ class ImportedFilesTest {
     }
 
     @Test
-    void an_unknown_directive_causes_a_remark_with_its_line_number() throws Exception {
+    void the_importer_reports_an_unknown_directive_with_its_line_number() throws Exception {
         for (Path sample : Imports.samples()) {
             List<String> lines = Files.readAllLines(sample);
             for (int i = 1; i < lines.size(); i++) {

@@ -107,7 +107,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_data_path_gets_the_first_VIP_of_each_family_as_a_possible_NAT_source() {
+    void the_first_ipv4_VIP_and_the_first_ipv6_VIP_are_candidates_for_the_nat_source_address() {
         ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
 
         assertThat(options(file, Protocol.TCP).vips())
@@ -149,9 +149,12 @@ class ForwardingKeysTest {
                 .contains("proxies[0].source-addresses: does nothing");
     }
 
-    /** With revisions, the proxies are stored outside this file, so they may still use these settings. */
+    /**
+     * With {@code :revisions true}, the proxies are stored outside the configuration file. A setting that looks unused
+     * in the file may therefore still be in use.
+     */
     @Test
-    void settings_that_no_proxy_uses_cause_no_warning_if_revisions_are_enabled() {
+    void unused_settings_cause_no_warning_if_configuration_revisions_are_enabled() {
         String text =
                 "{:proxies [] :settings {:revisions %s :source-addresses [\"192.0.2.81\"] :health-check-defaults {:type :tcp}}}";
 
@@ -182,9 +185,12 @@ class ForwardingKeysTest {
                 .containsExactlyInAnyOrder("proxies[p].cross-family", "proxies[p].per-datagram", "proxies[p].on-idle");
     }
 
-    /** Older versions of Weir do not know these keys, so a written file must omit them unless they are needed. */
+    /**
+     * Weir writes {@code :cross-family}, {@code :per-datagram} and {@code :on-idle} only when necessary, because older
+     * versions cannot parse these keys.
+     */
     @Test
-    void forwarding_options_are_omitted_from_a_written_configuration_if_they_are_default_or_implied() {
+    void redundant_forwarding_options_are_omitted_when_a_configuration_is_written() {
         Desired desired = file(":address '2001:db8::80'", "V4", FULL_NAT + ":per-datagram false :on-idle :keep")
                 .desired();
 

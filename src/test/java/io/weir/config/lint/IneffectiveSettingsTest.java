@@ -60,7 +60,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void a_warning_about_a_host_in_a_source_route_has_the_key_and_the_line_of_the_file() {
+    void a_warning_about_a_source_route_target_includes_the_key_path_and_line_number() {
         String text = """
                 {:proxies [{:name "web" :listen {:port 80} :default-target "10.0.0.1:80"
                             :source-routes [{:source "10.2.0.0/16"
@@ -184,7 +184,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void a_group_with_an_srv_target_gets_no_note_about_mistyped_percentages() {
+    void weights_that_sum_to_nearly_100_are_not_flagged_as_a_typo_if_the_group_has_an_srv_target() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();

@@ -23,7 +23,7 @@ class WrittenListTest {
     }
 
     @Test
-    void items_are_the_same_if_their_index_value_and_writer_are_the_same() {
+    void mapped_lists_match_at_an_index_only_if_the_source_value_and_the_mapping_function_match() {
         List<?> ports = written(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();

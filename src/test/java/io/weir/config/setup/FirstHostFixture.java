@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The host that the setup tests configure, and a way to read back the configuration that they generate. */
+/** Base class for setup tests. Provides a simulated host, and a method that parses the generated configuration. */
 abstract class FirstHostFixture {
 
     @TempDir
     private Path directory;
 
-    /** The network of the first of the two load balancers in the manual's failover example. */
+    /** Simulates the network of the load balancer lb-1 from the manual's failover example. */
     static class FirstHost implements Network {
         @Override
         public String hostName() {

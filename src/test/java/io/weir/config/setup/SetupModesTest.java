@@ -45,9 +45,9 @@ class SetupModesTest extends FirstHostFixture {
                 SetupRequest.Cloud.NONE);
     }
 
-    /** In this mode, setup needs no gateway address. */
+    /** With full NAT, {@code weir setup} needs no gateway address, so this test passes none. */
     @Test
-    void a_full_nat_pair_uses_its_VIP_as_the_source_address() throws IOException {
+    void a_failover_pair_in_full_nat_mode_uses_its_VIP_as_the_source_address() throws IOException {
         Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
@@ -62,7 +62,7 @@ class SetupModesTest extends FirstHostFixture {
     }
 
     @Test
-    void a_full_nat_pair_needs_a_source_address_for_backends_on_another_interface() {
+    void full_nat_failover_needs_a_source_address_if_the_VIP_and_backends_are_on_different_interfaces() {
         // The VIP is on eth0, and the backend is reached through eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
@@ -77,7 +77,7 @@ class SetupModesTest extends FirstHostFixture {
         "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
-    void a_full_nat_pair_needs_a_source_address_to_translate_between_ip_versions(
+    void a_failover_pair_needs_an_explicit_nat_source_address_to_translate_between_ipv4_and_ipv6(
             String vip, String target, String source, String moved) throws IOException {
         assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
@@ -93,8 +93,8 @@ class SetupModesTest extends FirstHostFixture {
     }
 
     @Test
-    void a_full_nat_pair_uses_its_ipv4_VIP_as_source_for_all_clients() throws IOException {
-        // The backend has only IPv4, so IPv6 clients get the IPv4 source address too.
+    void a_failover_pair_uses_its_ipv4_VIP_as_the_nat_source_for_both_ipv4_and_ipv6_clients() throws IOException {
+        // The backend has only IPv4, so connections from IPv6 clients are also translated to an IPv4 source address.
         Desired desired =
                 read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
 

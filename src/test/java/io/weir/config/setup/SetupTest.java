@@ -64,7 +64,7 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void the_generated_configuration_enables_hairpin_nat_if_backends_are_on_the_clients_link() {
+    void setup_enables_hairpin_nat_if_backends_and_clients_are_on_the_same_link() {
         assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FirstHost())
                         .configuration())
                 .contains(":hairpin true");
@@ -141,9 +141,9 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void the_systemd_service_keeps_adding_a_vip_that_it_has_added_before() {
-        // The host already has the VIP 192.0.2.251. In the first case, something else configured the VIP, so the
-        // service need not add it. In the second case, the service itself added the VIP, so it must keep doing so.
+    void repeating_the_setup_keeps_a_vip_in_the_list_of_addresses_to_add_at_startup() {
+        // The host already has the VIP 192.0.2.251, so the systemd service normally need not add it. The exception is a
+        // VIP that the service itself added. The argument of addressesToAdd() lists such addresses.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

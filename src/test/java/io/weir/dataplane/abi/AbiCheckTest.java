@@ -40,7 +40,7 @@ class AbiCheckTest {
             FlowCommandAbi.class,
             DiagnosisAbi.class);
 
-    /** The Java constants that have no counterpart in a C enum, and that the comparison therefore skips. */
+    /** Constants that exist only in Java. The comparison of Java constants with C enums skips them. */
     private static final Set<String> SIZES =
             Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS", "NO_PROXY", "ANSWERED_UNPROVEN");
 
@@ -100,7 +100,7 @@ class AbiCheckTest {
         assertThat(constants()).isNotEmpty().containsExactlyInAnyOrderEntriesOf(compiled);
     }
 
-    /** The values of all enums in the Java classes, by their names in C. */
+    /** Returns the Java constants that mirror C enums, as a map from the C name to the Java value. */
     private static Map<String, Long> constants() {
         Map<String, Long> constants = new HashMap<>();
         SUBJECTS.forEach(subject -> numbers(subject, "", constants));
@@ -185,8 +185,8 @@ class AbiCheckTest {
     }
 
     /**
-     * Weir versions with the same ABI hash reuse each other's pinned BPF maps. So they must use the same bit for each
-     * service flag in those maps. The ABI hash does not cover the flags, so this test checks them instead.
+     * After an upgrade, Weir may reuse the old version's pinned BPF maps, so the flag bits in those maps must not
+     * change. The ABI hash, which detects other incompatible changes, does not cover these bits.
      */
     @Test
     void service_flags_keep_the_bit_values_that_they_had_in_released_versions() {

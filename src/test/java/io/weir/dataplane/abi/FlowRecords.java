@@ -3,7 +3,10 @@ package io.weir.dataplane.abi;
 
 import java.lang.foreign.MemorySegment;
 
-/** The parts of flow and fragment records that only tests access. See {@link FlowAbi} for the others. */
+/**
+ * Layouts and accessors for the BPF flow and fragment records, used only by tests. Production code uses {@link
+ * FlowAbi}.
+ */
 public final class FlowRecords {
 
     private FlowRecords() {}

@@ -22,7 +22,7 @@ class JiffiesTest {
         "250, 31536000"
     })
     void the_tick_rate_is_derived_from_one_reading_of_jiffies_and_the_monotonic_clock(int hz, long upSeconds) {
-        // linux/jiffies.h: INITIAL_JIFFIES is (unsigned int) (-300 * HZ)
+        // The kernel starts jiffies at (unsigned int) (-300 * HZ). See INITIAL_JIFFIES in linux/jiffies.h.
         long jiffies = (-300L * hz & 0xffffffffL) + upSeconds * hz & 0xffffffffL;
         assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));
         assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L + 50_000_000L))

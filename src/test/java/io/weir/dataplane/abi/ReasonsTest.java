@@ -14,23 +14,20 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The build generates {@link Reason} from the table in {@code bpf/abi/reason.h}. These tests check that the manual and
- * the data path agree with that enum. {@link AbiCheckTest} compares its names and numbers with the C enum.
+ * Tests that the manual and the data path agree with the enum {@link Reason}, which is generated from {@code
+ * bpf/abi/reason.h}. {@link AbiCheckTest} compares the Java enum with the C enum.
  */
 class ReasonsTest {
 
     /**
-     * The reasons that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE.
-     *
-     * <p>The BPF function {@code refuse()} drops most unwanted packets. Packets with these reasons are dropped
-     * somewhere else, for example by a NIC. The BPF function {@code is_drop()} covers only the drops in
-     * {@code refuse()}, so it returns false for these reasons.
+     * The reason codes for packets that are dropped outside the BPF function {@code refuse()}, for example by a NIC.
+     * {@code bpf/abi/reason.h} marks these codes as DROPPED_ELSEWHERE, and {@code is_drop()} returns false for them.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 
     @Test
-    void manual_explains_every_reason() throws IOException {
+    void the_manual_explains_every_packet_reason_code() throws IOException {
         String codes = Files.readAllLines(Path.of("docs/reasons.md")).stream()
                 .filter(line -> line.startsWith("| `"))
                 .map(row -> row.substring(0, row.indexOf(" | ")))
@@ -49,12 +46,12 @@ class ReasonsTest {
     }
 
     /**
-     * Compiles generated C code that compares {@code is_drop()} with the expected result for each reason. A mismatch
-     * calls a function with the "error" attribute, which fails the compilation. If the results match, the optimizer
-     * removes the call.
+     * Checks the C function {@code is_drop()} at compile time. The test generates one check per reason code. The
+     * optimizer removes each check that passes. A failing check leaves a call to a function with the "error" attribute,
+     * so the compilation fails.
      */
     @Test
-    void data_path_drops_a_packet_only_if_its_reason_is_declared_as_a_drop() {
+    void the_bpf_function_is_drop_agrees_with_the_declared_verdict_of_each_reason_code() {
         String checks = Stream.of(Reason.values())
                 .map(reason -> """
                         void wrong_%1$s(void) __attribute__((error("is_drop() in bpf/hook/step.h must return %2$d for REASON_%1$s")));

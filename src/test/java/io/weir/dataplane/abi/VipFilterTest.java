@@ -30,7 +30,10 @@ class VipFilterTest {
         assertThat(filter.isEmpty()).isTrue();
     }
 
-    /** Looks an address up as the data path does: the XOR of its bytes selects one of 128 bits. */
+    /**
+     * Returns whether the filter excludes an address. As in the data path, the XOR of the address bytes selects one of
+     * the filter's 128 bits.
+     */
     private static boolean excludes(VipFilter filter, IpAddress address) {
         byte[] bytes = address.bytes();
         int bit = IntStream.range(0, bytes.length).map(at -> bytes[at]).reduce(0, (one, other) -> one ^ other) & 127;

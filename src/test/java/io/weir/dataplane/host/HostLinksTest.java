@@ -45,15 +45,15 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_that_strips_vlan_tags_gets_the_LINK_UNTAGS_flag_only_if_it_has_vlan_devices() {
-        // The argument of host() says whether the NICs strip VLAN tags. If they do not, LINK_UNTAGS is never set.
+    void a_nic_is_flagged_as_stripping_vlan_tags_only_if_it_strips_them_and_has_a_vlan_device() {
+        // host(_ -> true) simulates a host whose NICs strip VLAN tags. CARD has a VLAN device, and PORT has none.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void a_bond_and_its_members_get_the_LINK_UNTAGS_flag_if_the_bond_has_a_vlan_device() {
+    void a_bond_and_its_members_are_flagged_as_stripping_vlan_tags_if_the_bond_has_a_vlan_device() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

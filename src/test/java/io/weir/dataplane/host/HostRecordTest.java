@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the file that records Weir's changes to the host, such as sysctls. {@code weir detach} reverts these changes as
- * root, so it must ignore invalid entries.
+ * Tests the file in which Weir records its changes to the host, such as sysctls. Invalid entries must be ignored,
+ * because {@code weir detach} runs as root when it reverts the recorded changes.
  */
 @KernelTest
 class HostRecordTest {
@@ -80,7 +80,7 @@ class HostRecordTest {
     }
 
     @Test
-    void a_host_record_file_is_refused_if_another_user_owns_it() throws IOException {
+    void the_file_that_records_host_changes_is_refused_if_another_user_owns_it() throws IOException {
         Files.createDirectories(FILE.getParent());
         Files.writeString(FILE, "sysctl\tipv4/conf/lo/forwarding\t0\n");
         Files.setAttribute(FILE, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);

@@ -24,7 +24,9 @@ class SysctlsTest {
         assertThat(Sysctls.root(mounted.resolve("absent"))).isEqualTo(OWN);
     }
 
-    /** If the host's directory is already mounted into the container, the error does not suggest mounting it. */
+    /**
+     * If the host's /proc/sys/net is already mounted into the container, the error message must not suggest that mount.
+     */
     @Test
     void the_error_suggests_a_volume_mount_only_for_a_read_only_sysctl_directory() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");

@@ -58,7 +58,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void a_second_load_reuses_only_the_maps_passed_to_it() {
+    void loading_the_bpf_programs_again_reuses_only_the_explicitly_given_maps() {
         try (BpfMap flows = objects.map(MapShape.FLOWS).duplicate();
                 BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, Map.of(MapShape.FLOWS, flows))) {
             objects.startExpiry();

@@ -11,8 +11,10 @@ import java.util.Map;
 public final class StubPrograms {
 
     /**
-     * Each stub program uses a map. A leaked stub therefore keeps that map alive, which a test can detect. A "?" before
-     * a section name tells libbpf to load the program only on request.
+     * The compiled stub programs. Each stub references a map, so that a test can detect a leaked stub by checking
+     * whether the map still exists.
+     *
+     * <p>A "?" before a section name tells libbpf to load the program only on request.
      */
     private static final byte[] STUBS = Clang.object("""
             #include <linux/pkt_cls.h>

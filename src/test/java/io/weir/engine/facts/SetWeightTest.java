@@ -27,7 +27,7 @@ class SetWeightTest {
                 "test");
     }
 
-    /** The flag is {@code :optional true}. It lets Weir accept a target whose host name does not resolve. */
+    /** A target with {@code :optional true} is accepted even if its host name does not resolve. */
     @ParameterizedTest
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
     void changing_the_weight_of_one_target_keeps_the_optional_flag_of_another(

@@ -27,7 +27,7 @@ class ImageDiffTest {
     private static final String PROXY = """
             {:name "web" :listen {:address "192.0.2.1" :port 80} :default-target {:ip "10.0.0.1" :port 80}}""";
 
-    /** From the most specific to the widest. */
+    /** Overlapping routes, ordered from most specific to least specific. */
     private static final List<Match> ROUTES = List.of(
             new SniKey(1, "www.example.com"),
             new SniKey(1, "*.example.com"),
@@ -40,7 +40,7 @@ class ImageDiffTest {
             prefix("10.0.0.0/8"),
             prefix("0.0.0.0/0"));
 
-    /** From the most specific to the widest. All of them match port 1100. */
+    /** Listeners that all match port 1100, ordered from most specific to least specific. */
     private static final List<ServiceKey> LISTENERS = List.of(
             new ServiceKey(VIP, 0, 1100, 0, Protocol.TCP),
             new ServiceKey(VIP, 0, 1100, 16, Protocol.TCP),

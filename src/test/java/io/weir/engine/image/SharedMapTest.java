@@ -11,7 +11,7 @@ class SharedMapTest {
 
     private final Random random = new Random(4099);
 
-    /** Each edit returns a copy and leaves the original map unchanged. */
+    /** This test also checks that editing a {@link SharedMap} returns a copy and leaves the original unchanged. */
     @Test
     void a_shared_map_has_the_same_entries_as_a_plain_map_after_the_same_edits() {
         SharedMap<Integer, String> shared = SharedMap.empty();

@@ -104,7 +104,10 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** The proxy uses "reject", so it does not fall back to unchecked targets when no target is healthy. */
+    /**
+     * The option "reject" makes the proxy refuse connections when no target is healthy. Without this option, the proxy
+     * would fall back to the unchecked targets.
+     */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
@@ -143,7 +146,8 @@ class CheckResultsTest {
 
     @Test
     void enabling_health_checks_keeps_the_existing_targets_in_service() {
-        // The third target is new, so it must wait for its first check.
+        // Start with two targets, and then enable health checks and add a third. Only the new target must wait for a
+        // check.
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -238,7 +242,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void an_open_circuit_is_shared_with_peers_unless_failed_health_checks_opened_it() {
+    void peers_are_notified_when_a_circuit_breaker_opens_unless_health_checks_caused_it_to_open() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -276,7 +280,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void saved_target_health_is_applied_even_if_the_first_configuration_arrives_at_the_same_time() {
+    void saved_target_health_is_not_lost_if_restoring_it_races_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

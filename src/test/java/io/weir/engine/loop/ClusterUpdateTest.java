@@ -47,7 +47,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_target_loses_its_weight_when_a_peer_reports_it_as_failed() {
+    void a_target_gets_weight_zero_when_a_peer_reports_it_as_failed() {
         rig.tell(health(false, "connection refused", at(1, PEER)));
 
         assertThat(weight()).isZero();
@@ -58,7 +58,10 @@ class ClusterUpdateTest {
         assertThat(weight()).isPositive();
     }
 
-    /** The target stays down until the cluster delivers a newer health report. */
+    /**
+     * An operator has reported the target as unhealthy. Only a newer cluster-wide health report can replace that
+     * report.
+     */
     @Test
     void a_passing_local_check_does_not_override_an_unhealthy_report_from_an_operator() {
         rig.tell(update(
@@ -168,7 +171,10 @@ class ClusterUpdateTest {
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /** Health reports from peers are kept. A drain that arrives later is still applied. */
+    /**
+     * Discarding the peers' drains is a one-time action. It must not affect health reports, or drains that the engine
+     * receives afterwards.
+     */
     @Test
     void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
         rig.engine.report(drain(at(1, PEER), Optional.empty()));
@@ -260,7 +266,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_peer_can_resend_its_drain_after_the_target_was_removed_and_added_again() {
+    void a_drain_resent_by_a_peer_applies_to_a_target_that_was_removed_and_added_again() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         rig.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 class ConvergenceTest {
 
-    /** Besides the final state, this test checks that a listener never uses another listener's targets. */
+    /** After every map write, this test also checks that no listener selects another listener's targets. */
     @Test
     void the_data_path_matches_the_configuration_after_random_changes() {
         Seed.times(150, random -> settled(random, 60, false).assertAllIsAsWanted());

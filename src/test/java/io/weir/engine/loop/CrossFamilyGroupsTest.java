@@ -93,7 +93,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void the_cross_family_option_attaches_the_loopback_interface_for_a_loopback_target() {
+    void weir_attaches_to_lo_if_a_proxy_has_a_loopback_target_and_ipv4_ipv6_translation() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";
@@ -127,7 +127,10 @@ class CrossFamilyGroupsTest {
         return hosts(rig.dataplane.services.values().iterator().next().group(), clients);
     }
 
-    /** Returns the target address in each slot of a group's lookup table; empty if the family has no table. */
+    /**
+     * Returns the target address in each slot of a group's lookup table. The list is empty if the group has no table
+     * for the clients' address family.
+     */
     private List<String> hosts(int group, Family clients) {
         return Optional.ofNullable(rig.dataplane.groups.get(new GroupKey(group, clients)))
                 .map(rig.dataplane.slots::get)

@@ -117,7 +117,8 @@ class DiscoveredTargetsTest {
 
     @Test
     void a_discovered_target_gets_no_traffic_before_its_first_health_check() {
-        // After it passes that check, its weight rises in steps.
+        // Start with one healthy target. A second target is discovered later, and its weight ramps up after its first
+        // successful health check.
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         checked(Status.HEALTHY, 1);
         assertThat(lastReason()).isEqualTo("as configured");
@@ -133,7 +134,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void new_targets_get_traffic_before_their_first_check_if_no_old_target_remains() {
+    void if_all_targets_are_replaced_the_new_targets_get_traffic_before_their_first_health_check() {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
         checked(Status.HEALTHY, 1);
 
@@ -200,11 +201,11 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * When an unhealthy target is removed, a peer stops checking it and withdraws its report that the target is down.
-     * Subscribers must not be told that the target has recovered.
+     * When an unhealthy target is removed, a peer withdraws its failure report for that target. The engine must not
+     * announce this withdrawal to subscribers as a recovery.
      */
     @Test
-    void subscribers_get_no_health_notice_for_a_target_that_has_left_the_srv_records() throws InterruptedException {
+    void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
         checked(Status.UNHEALTHY, 1, 2);
         ProxyTarget removed = new ProxyTarget("db", server(2));

@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void removing_a_proxy_detaches_its_program_even_if_attaching_reported_an_error() {
+    void removing_a_proxy_detaches_a_program_that_was_attached_despite_an_attach_error() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;

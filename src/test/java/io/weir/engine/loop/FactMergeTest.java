@@ -28,7 +28,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that merging facts with {@link Fact#after} is associative. {@link Mailbox} relies on this. */
+/**
+ * Tests that {@link Fact#after}, which merges two queued engine events, is associative. The engine's queue, {@link
+ * Mailbox}, relies on this.
+ */
 class FactMergeTest {
 
     private static final NodeId NODE = new NodeId("lb-1");
@@ -39,7 +42,7 @@ class FactMergeTest {
             ENDPOINTS.stream().map(endpoint -> new ProxyTarget("web", endpoint)).toList();
 
     @Test
-    void merging_facts_is_associative() {
+    void merging_queued_engine_events_is_associative() {
         Seed.times(400, random -> {
             List<Fact> first = facts(random);
             List<Fact> second = facts(random);
@@ -53,7 +56,7 @@ class FactMergeTest {
         });
     }
 
-    /** Returns one random fact of each type that overrides {@link Fact#after}. */
+    /** Returns one random event for each event type with its own merge method ({@link Fact#after}). */
     private static List<Fact> facts(Random random) {
         IntFunction<List<IpAddress>> addresses = n -> List.of(IpAddress.parse("10.0.0." + n));
         return List.of(

@@ -26,7 +26,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The engine reuses the unchanged parts of its previous plan. The result must equal a plan made from scratch. */
+/**
+ * Tests the engine's plan, which is the desired content of the BPF maps. Updating a plan incrementally must give the
+ * same result as computing it from scratch.
+ */
 class IncrementalPlanTest {
 
     private static final List<String> PROXIES = List.of(
@@ -38,10 +41,10 @@ class IncrementalPlanTest {
     private static final List<String> LINKS = List.of("eth0=2 eth1=3", "eth0=2 eth1=4", "eth0=2", "eth1=3");
 
     @Test
-    void an_updated_plan_equals_a_new_plan_after_each_random_change() {
+    void incrementally_computed_map_contents_equal_a_full_recomputation_after_each_random_change() {
         Seed.times(20, random -> {
             Rig rig = new Rig();
-            rig.dataplane.emptyGroups = true; // all targets of a group may be drained
+            rig.dataplane.emptyGroups = true; // allow empty groups, because the test may drain all targets
             rig.links(LINKS.getFirst());
             rig.tell(new Event.PathsChanged(Map.of()));
             resolve(rig, random);
@@ -53,7 +56,10 @@ class IncrementalPlanTest {
         });
     }
 
-    /** Makes one random change. The engine refuses some of them, such as the removal of a missing route. */
+    /**
+     * Makes one random change. The change may be invalid, such as removing a missing route, and the engine then refuses
+     * it.
+     */
     private static void change(Rig rig, Random random) {
         String proxy = pick(List.of("web", "api"), random);
         Source source = ProxyText.source(pick(SOURCES, random));
@@ -111,7 +117,10 @@ class IncrementalPlanTest {
                 .toList();
     }
 
-    /** Describes where each listener and route leads. Omits the ids, which depend on earlier changes. */
+    /**
+     * Maps each listener and route to its options and targets. Omits the numeric proxy and group ids, because they
+     * depend on the order of earlier changes.
+     */
     private static Map<Object, Object> forwarding(Image image) {
         Map<Object, Object> forwarding = new HashMap<>();
         image.services().forEach((listener, service) -> {
@@ -134,7 +143,7 @@ class IncrementalPlanTest {
         };
     }
 
-    /** Returns a hash of the endpoints in each of a group's tables. */
+    /** Returns one hash for each lookup table of a target group. The hash covers the target endpoints in that table. */
     private static List<String> tables(Image image, int group) {
         List<String> tables = new ArrayList<>();
         for (IpAddress.Family family : IpAddress.Family.values()) {

@@ -175,7 +175,7 @@ final class RandomHistory {
         submit(command, () -> wanted.put(name, before));
     }
 
-    /** Submits a command, and runs {@code undo} if it was refused or the data path could not be read. */
+    /** Submits a command. Runs {@code undo} if the engine refuses the command or cannot read the data path. */
     private void submit(Event.Command command, Runnable undo) {
         boolean unreadable = rig.dataplane.unreadable;
         long generation = rig.engine.snapshot().generation();
@@ -293,8 +293,8 @@ final class RandomHistory {
     }
 
     /**
-     * Fails if the group can select a target that is not allowed. This runs very often, so it avoids AssertJ's
-     * overhead.
+     * Fails if the target group can select a target that is not allowed for this listener or route. The check runs very
+     * often, so it uses a plain {@code if} instead of the slower AssertJ.
      */
     private void assertOnlyAllowedTargets(Object listenerOrRoute, int group) {
         Set<Endpoint> targets = allowed.getOrDefault(listenerOrRoute, Set.of());
@@ -305,11 +305,11 @@ final class RandomHistory {
     }
 
     /**
-     * Returns the listener's key with the protocol set to TCP. The test thus treats the TCP and UDP listeners on one
-     * address and port as one listener.
+     * Returns the listener's key with the protocol set to TCP, so that TCP and UDP listeners on the same address and
+     * port get equal keys.
      *
-     * <p>While a proxy changes from TCP to UDP, its old TCP listener may briefly use the routes of the new UDP
-     * listener. That is allowed, but the test would report an error if it told the two listeners apart.
+     * <p>The test ignores the protocol to avoid false errors: while a proxy changes from TCP to UDP, the old TCP
+     * listener is allowed to use the new routes.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

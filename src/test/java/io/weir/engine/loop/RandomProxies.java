@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Generates random proxies. They use few ports, VIPs and targets, so that they often collide. */
+/** Generates random proxies. Their ports, VIPs and targets come from small sets, so that proxies often overlap. */
 final class RandomProxies {
 
     static final List<String> INTERFACES = List.of("eth0", "eth1", "eth2");

@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_cannot_add_a_missing_interface_but_can_keep_one_that_has_disappeared() {
+    void a_reload_refuses_a_nonexistent_interface_unless_it_was_already_configured() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(rig.dataplane.takeWrites()).isEmpty();
@@ -193,7 +193,7 @@ class ReplaceTest {
     }
 
     @Test
-    void the_old_interface_stays_attached_if_its_replacement_cannot_be_attached() {
+    void bpf_programs_stay_on_the_old_interface_if_attaching_to_the_new_interface_fails() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
 
         assertThat(replace("web: eth1 80 tcp -> 10.0.0.1:8080")).isCompletedExceptionally();
@@ -221,7 +221,7 @@ class ReplaceTest {
     }
 
     @Test
-    void drains_and_health_overrides_are_kept_only_for_targets_that_remain() {
+    void a_reload_discards_drains_and_health_overrides_only_for_removed_targets() {
         drain();
         rig.dataplane.emptyGroups = true;
         rig.submit(new Event.ForceHealth("dns", Endpoint.parse("10.0.0.3:53"), Optional.of(false)));
@@ -230,7 +230,7 @@ class ReplaceTest {
 
         Conditions conditions = rig.engine.snapshot().conditions();
         assertThat(conditions.isDrained(DRAINED)).isTrue();
-        assertThat(conditions.forced()).isEmpty(); // the health override was removed with the proxy "dns"
+        assertThat(conditions.forced()).isEmpty(); // the reload removed the proxy "dns" and its health override
         assertThat(rig.engine.snapshot().proxy("web").orElseThrow().targets())
                 .extracting(Snapshot.TargetStatus::weight)
                 .containsExactly(100, 0);

@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_known_from_a_peer_stays_installed_after_a_restart_until_its_flows_end() {
+    void the_target_of_a_replicated_flow_survives_a_restart_and_is_removed_when_the_flow_ends() {
         storeReplica();
         rig.restart();
         start();
@@ -73,7 +73,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void a_target_known_from_a_peer_keeps_its_index_when_it_is_configured_locally() {
+    void adding_a_peers_target_to_the_local_configuration_does_not_change_the_target_index() {
         storeReplica();
         apply(PEERS);
         storeReplica();

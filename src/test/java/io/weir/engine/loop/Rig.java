@@ -31,10 +31,10 @@ final class Rig {
     final Map<Integer, Long> flows = new HashMap<>();
     final Map<String, Long> flowsByProxy = new HashMap<>();
 
-    /** Maps each proxy's number to the start time of its oldest flow. */
+    /** Maps a proxy's numeric ID to the start time of that proxy's oldest flow. */
     final Map<Integer, Long> flowsSince = new HashMap<>();
 
-    /** The fake data path counters, by target index. They are all reported for the first proxy. */
+    /** Maps a target index to fake traffic counters. The fake data path attributes all traffic to proxy 1. */
     final Map<Integer, Tally> tallies = new HashMap<>();
 
     final List<Decision> decisions = new ArrayList<>();

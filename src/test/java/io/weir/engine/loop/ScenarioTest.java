@@ -123,7 +123,7 @@ class ScenarioTest {
                 case "flows" -> rig.flows.put(Integer.valueOf(first(rest)), Long.valueOf(after(rest)));
                 case "refuse" ->
                     rig.dataplane.refuses = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
-                case "empty" -> rig.dataplane.emptyGroups = true; // the fake data path then accepts empty groups
+                case "empty" -> rig.dataplane.emptyGroups = true; // lets the fake data path accept empty groups
                 case "restart" -> rig.restart();
                 case "hooks" ->
                     rig.engine

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests session persistence, where the hash of the client's address selects a slot in a target group's lookup table.
- * Two groups therefore send a client to the same host if their tables list the same hosts in the same order.
+ * Tests session persistence. A hash of the client's address selects a slot in a lookup table of backend hosts. If two
+ * lookup tables list the same hosts in the same order, they send each client to the same host.
  */
 class SessionPersistenceTest {
 
@@ -45,9 +45,9 @@ class SessionPersistenceTest {
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
-    /** The route and the proxy list the same hosts, on different ports. */
+    /** The source route of the proxy "ssh" has the same backend hosts as the proxy "http". Only the ports differ. */
     @Test
-    void a_persistent_route_and_a_persistent_proxy_send_a_client_to_the_same_host() {
+    void with_session_persistence_a_source_route_and_a_proxy_pick_the_same_host_for_a_client() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");

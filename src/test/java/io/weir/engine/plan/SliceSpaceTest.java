@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void released_space_is_found_even_if_the_previous_search_went_past_it() {
+    void released_space_is_available_to_the_next_allocation() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 
@@ -29,7 +29,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void no_free_space_is_found_between_overlapping_or_adjacent_allocations() {
+    void overlapping_or_adjacent_allocations_leave_no_gap() {
         space.take(new Slice(0, 10));
         space.take(new Slice(20, 10));
         space.take(new Slice(5, 15));
@@ -39,7 +39,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void the_maximum_lookup_table_size_shrinks_as_the_shared_array_fills_up() {
+    void the_maximum_size_of_a_new_lookup_table_shrinks_as_free_space_runs_out() {
         space.take(new Slice(0, SliceSpace.CAPACITY / 2));
 
         assertThat(space.allows(4099)).isFalse();

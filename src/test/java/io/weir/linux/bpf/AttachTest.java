@@ -44,7 +44,6 @@ class AttachTest {
 
     @Test
     void a_pinned_xdp_link_stays_attached_after_its_descriptor_is_closed() throws Exception {
-        // The link can then be reopened, and its program can be replaced.
         Path pin =
                 Path.of("/sys/fs/bpf/weirtest-link-" + ProcessHandle.current().pid());
         try (BpfProgram first = object.program("first").loaded();
@@ -167,10 +166,10 @@ class AttachTest {
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
         assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
-        // Closing the listener must also wake a waiting thread.
+        // Closing NetworkChanges must wake a thread that is blocked in await().
         CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> {
             while (changes.await()) {
-                // Adding one address can cause several events. Ignore the rest of them.
+                // Discard leftover events. Adding one address can cause several events.
             }
             changes.release();
         });
@@ -179,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void a_listener_for_network_changes_can_be_closed_after_its_descriptors_were_released() throws Exception {
+    void closing_a_network_change_listener_is_safe_after_its_file_descriptors_were_released() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

@@ -56,7 +56,7 @@ class BtfTest {
     }
 
     @Test
-    void map_declarations_are_read() {
+    void bpf_map_declarations_are_read_from_btf() {
         assertThat(Btf.ofObject(elf).maps())
                 .contains(
                         new Btf.MapDeclaration(

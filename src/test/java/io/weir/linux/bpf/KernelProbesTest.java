@@ -35,7 +35,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void probes_detect_supported_features_and_reject_made_up_ones() {
+    void kernel_probes_detect_supported_features_and_report_nonexistent_features_as_missing() {
         KernelProbes probes = KernelProbes.ifPermitted().orElseThrow();
         assertThat(probes.hasJit()).isTrue();
         assertThat(probes.hasCompareAndExchange()).isTrue();
@@ -46,14 +46,14 @@ class KernelProbesTest {
     }
 
     @Test
-    void the_tcx_probe_agrees_with_the_types_in_the_kernels_btf() throws IOException {
+    void the_probe_reports_tcx_support_exactly_if_the_kernel_btf_has_the_tcx_entry_type() throws IOException {
         String types = Files.readString(Path.of("/sys/kernel/btf/vmlinux"), StandardCharsets.ISO_8859_1);
         assertThat(BpfLink.hasTcx()).isEqualTo(types.contains("\0tcx_entry\0"));
     }
 
     @Test
     void all_features_are_detected_even_if_the_kernel_reports_an_old_version() {
-        // The process is not fully privileged: it has only the four capabilities listed here.
+        // Run the probes with a fake kernel version of 2.6, and with only four capabilities.
         assertThat(report("setarch", "--uname-2.6", "setpriv", "--bounding-set=-all,+bpf,+net_admin,+net_raw,+perfmon"))
                 .startsWith("2.6.")
                 .endsWith(" " + TcHook.Kind.ofKernel() + " missing: []");

@@ -31,7 +31,7 @@ class KernelTypesTest {
             """);
 
     @Test
-    void the_reduced_btf_and_the_kernel_btf_give_equal_relocation_results() {
+    void co_re_relocations_give_the_same_results_with_the_minimal_btf_file_as_with_the_full_kernel_btf() {
         int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
 
         assertThat(KernelTypes.FILE).isPresent();
@@ -49,9 +49,10 @@ class KernelTypesTest {
     }
 
     /**
-     * The data path is loaded with a reduced BTF file, {@link KernelTypes#FILE}. If a type is missing from that file, a
-     * CO-RE relocation for the type fails silently. This test skips the program {@code weir_lost}, which is loaded with
-     * the kernel's full BTF.
+     * The data path is loaded with a subset of the kernel's BTF, {@link KernelTypes#FILE}. A CO-RE relocation fails
+     * silently if its type is missing from that subset.
+     *
+     * <p>The BPF program {@code weir_lost} is exempt, because it is loaded with the full BTF.
      */
     @Test
     void the_reduced_btf_contains_every_kernel_type_that_the_data_path_needs() throws IOException {

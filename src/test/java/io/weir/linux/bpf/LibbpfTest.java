@@ -130,7 +130,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_bpf_program_copies_values_from_a_mapped_array_to_a_ring_buffer() {
+    void a_bpf_program_copies_values_from_a_memory_mapped_array_to_a_ring_buffer() {
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
                 BpfMap told = object.map("told").loaded();
@@ -154,7 +154,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_bulk_write_to_a_mapped_array_changes_only_its_range() {
+    void a_bulk_write_to_a_memory_mapped_array_changes_only_the_given_elements() {
         object.map("numbers").maxEntries(10_000);
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
@@ -201,7 +201,8 @@ class LibbpfTest {
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
                 BpfMap calls = object.map("calls").loaded()) {
-            // All programs in a tail call map must agree on BPF_F_XDP_HAS_FRAGS, and only one of these two has it.
+            // The kernel refuses "second", because its BPF_F_XDP_HAS_FRAGS flag differs from that of "first". All
+            // programs that share a tail call map must agree on this flag.
             assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
             first.putInto(calls, 0);
             assertThat(TestRun.packet(new byte[64]).on(first).action()).isEqualTo(3);

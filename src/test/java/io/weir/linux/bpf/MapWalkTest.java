@@ -14,7 +14,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests map sizes near the batch boundaries. The first batch holds 128 entries, and the second 4,096. */
+/**
+ * Tests iterating over BPF maps, which are read in batches. The first batch holds 128 entries, and the second 4,096.
+ * The tested map sizes are near these boundaries.
+ */
 @KernelTest
 class MapWalkTest {
 
@@ -41,7 +44,7 @@ class MapWalkTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 127, 128, 129, 4223, 4224, 4225, 9000})
-    void a_walk_visits_each_entry_once_and_stops_when_the_visitor_returns_false(int entries) {
+    void map_iteration_visits_each_entry_once_and_stops_when_the_visitor_returns_false(int entries) {
         try (BpfObject object = BpfObject.open("walk", elf)) {
             object.map("array").maxEntries(entries);
             object.load();

@@ -173,8 +173,8 @@ class OptionLayoutTest {
     }
 
     /**
-     * Adds the comparisons for one C struct: first its size, then the offset of each field. An element of
-     * {@code fields} has the form "JAVA_CONSTANT c_field".
+     * Adds test rows for the size and the field offsets of one C struct. Each string in {@code fields} names a Java
+     * constant and the matching C field, separated by a space.
      */
     private static void struct(List<Row> rows, Class<?> type, String struct, String size, String... fields) {
         rows.add(new Row("sizeof(struct " + struct + ")", constant(type, size)));

@@ -102,13 +102,13 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : room, repeat, bits);
     }
 
-    /** Runs the program. Throws only if the kernel cannot run it: the program's own return value is in the result. */
+    /** Runs the BPF program. Throws only if the system call fails, whatever value the program returns. */
     public Result on(BpfProgram program) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
-            // Request an output context only if room > 0. room is 0 for LIVE_FRAMES runs and SEC("syscall") programs,
-            // for which the kernel returns neither a packet nor a context.
+            // Request an output context only if there is an output buffer (room > 0). The kernel returns no output for
+            // LIVE_FRAMES runs and SEC("syscall") programs, so these have no buffer.
             boolean contextOut = context.length > 0 && room > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

@@ -92,7 +92,8 @@ public final class XdpSocket implements AutoCloseable {
             for (int ring : new int[] {XDP_UMEM_FILL_RING, XDP_UMEM_COMPLETION_RING, XDP_TX_RING}) {
                 set("making a ring", ring, entries);
             }
-            // Raise the limit of 32 frames per send call. Kernels before 6.17 refuse this, and just need more calls.
+            // Let one send call transmit more than the default 32 frames. Ignore errors: kernels before 6.17 lack this
+            // option, and sending still works there.
             SET.callErrno(socket.number(), SOL_XDP, XDP_MAX_TX_SKB_BUDGET, entries, Integer.BYTES);
             MemorySegment offsets = arena.allocate(OFFSETS_BYTES, 8);
             GET.checkErrno(

@@ -63,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void the_access_check_of_a_symlink_covers_its_directory_and_its_target() throws IOException {
+    void the_permission_check_of_a_symlink_covers_its_parent_directory_and_the_linked_file() throws IOException {
         mode(folder, "rwxr-xr-x");
         mode(file, "rw-r--r--");
         Path open = Files.createDirectory(directory.resolve("open"));

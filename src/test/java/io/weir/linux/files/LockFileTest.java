@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 @KernelTest
 class LockFileTest {
 
-    /** Locks a byte of a file, prints whether that succeeded, and holds the lock until its input ends. */
+    /**
+     * A Perl script that locks one byte of a file, and prints whether it succeeded. The script holds the lock until
+     * stdin is closed.
+     */
     private static final String LOCKER = """
             use Fcntl; $| = 1;
             my ($file, $mode, $byte) = @ARGV;
@@ -87,7 +90,7 @@ class LockFileTest {
 
     @Test
     void old_and_new_weir_versions_cannot_lock_the_same_byte_at_once() throws IOException {
-        // The other process acts as an old version: it takes write locks on the legacy lock file.
+        // Simulate an old Weir version: start a process that takes a write lock on the legacy lock file.
         assertThat(other("0", former, "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();
         assertThat(file.holder(7)).isEqualTo(Optional.of(others.getFirst().pid()));

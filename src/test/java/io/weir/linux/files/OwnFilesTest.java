@@ -38,8 +38,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void only_a_newly_created_log_is_made_readable_by_its_group() throws IOException {
-        // An existing log keeps its permissions.
+    void a_new_log_file_is_group_readable_and_an_existing_log_file_keeps_its_permissions() throws IOException {
         Path log = root.resolve("logs/access.log");
         OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
         assertThat(mode(log)).isEqualTo("rw-r-----");
@@ -80,7 +79,7 @@ class OwnFilesTest {
 
     @Test
     void a_symlink_is_refused_if_an_untrusted_user_owns_it() throws IOException {
-        // A symlink that root owns is followed.
+        // At first, root owns the symlink, so opening it must succeed.
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
         OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);

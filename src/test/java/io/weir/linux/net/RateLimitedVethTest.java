@@ -41,9 +41,9 @@ class RateLimitedVethTest {
                 .contains("two@one");
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
-        // The limit is 1,000 packets per second, but the tbf qdisc can only limit bytes. So tbf counts 60,000 extra
-        // bytes for each packet, which makes the real packet size negligible. A 1,500-byte packet thus counts as 61,500
-        // bytes, and 1,000 such packets per second make 492 Mbit/s.
+        // Expect 492 Mbit/s, which is 1,000 packets per second of 1,500 + 60,000 bytes each. The tbf qdisc can only
+        // limit bytes. To limit packets instead, Weir sets a per-packet overhead of 60,000 bytes, which dwarfs the real
+        // packet size.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

@@ -59,8 +59,7 @@ class BirdTest {
     }
 
     @Test
-    void an_outage_is_reported_if_a_bgp_session_is_down() {
-        // An outage is also reported if BIRD does not announce a VIP.
+    void a_problem_is_reported_if_a_bgp_session_is_down_or_BIRD_does_not_announce_a_VIP() {
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
         Session exporting = new Session("spine", "10.0.0.254", "established", Bird.ownRoutes("""
 Table master4:

@@ -19,7 +19,10 @@ class SourcePrefixesTest {
                 """.formatted(keys, settings), "weir.edn");
     }
 
-    /** A source address is announced only if it is inside a source network. It gets a host route (/32 or /128). */
+    /**
+     * A NAT source address is announced as a host route (/32 or /128), but only if it lies within {@code
+     * :source-networks}.
+     */
     @Test
     void a_node_announces_the_NAT_source_networks_and_source_addresses() {
         String settings = """
@@ -56,7 +59,8 @@ class SourcePrefixesTest {
             :mode :full-nat | ''                   | does nothing without :bgp
             :mode :dsr      | :bgp {:enabled true} | does nothing without :mode :full-nat
             """)
-    void a_source_network_without_effect_causes_a_warning(String keys, String settings, String warning) {
+    void the_source_networks_setting_causes_a_warning_unless_bgp_and_full_nat_are_enabled(
+            String keys, String settings, String warning) {
         assertThat(read(keys, settings + " :source-networks [\"10.9.0.0/28\"]").warnings())
                 .singleElement()
                 .asString()

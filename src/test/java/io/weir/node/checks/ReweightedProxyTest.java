@@ -8,7 +8,7 @@ import io.weir.testing.Edns;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which changes of a proxy leave its health checks as they are. */
+/** Tests which changes to a proxy's configuration require an update of its health checks. */
 class ReweightedProxyTest {
 
     private static final String PROXY = """
@@ -31,7 +31,8 @@ class ReweightedProxyTest {
                 ":port 80   | :port 82                                | false",
                 "web        | api                                     | false",
             })
-    void only_a_change_of_weights_keeps_the_checks(String old, String replacement, boolean keepsChecks) {
+    void health_checks_need_no_update_if_only_the_target_weights_change(
+            String old, String replacement, boolean keepsChecks) {
         assertThat(TargetChecks.isReweighted(proxy(PROXY), proxy(PROXY.replace(old, replacement))))
                 .isEqualTo(keepsChecks);
     }

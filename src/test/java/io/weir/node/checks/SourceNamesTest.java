@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the DNS cache file also covers the host names of source routes. */
+/** Tests the DNS cache file with source routes that identify their clients by host name. */
 class SourceNamesTest {
 
     private static final Desired DESIRED = ConfigFile.parse("""
@@ -40,7 +40,7 @@ class SourceNamesTest {
     private Path directory;
 
     @Test
-    void a_source_route_uses_its_cached_addresses_after_a_start_without_dns() throws IOException {
+    void a_source_route_uses_cached_addresses_if_dns_is_down_at_startup() throws IOException {
         Path cache = Files.writeString(directory.resolve("dns"), "web.test 10.0.0.7\n");
         List<Cidr> office = List.of(Cidr.parse("198.51.100.4/32"));
 
@@ -57,7 +57,10 @@ class SourceNamesTest {
         return CompletableFuture.completedFuture(new Answer(addresses.isEmpty() ? failed : found, failed));
     }
 
-    /** Starts and stops a node with these DNS records. Returns the prefixes of its route. */
+    /**
+     * Runs a node briefly with these DNS records. Returns the client prefixes that the node has resolved for its source
+     * route.
+     */
     private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
         try (Engine engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE)
                         .start();

@@ -114,7 +114,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_error_type_decides_whether_a_failed_check_is_blamed_on_this_host() throws Exception {
+    void the_error_type_decides_whether_a_failed_health_check_counts_as_a_local_fault() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine);
         HealthTrack unhealthy =
@@ -122,7 +122,8 @@ class TargetProbesTest {
         ProxyTarget unreachable = new ProxyTarget("web", endpoint(LIVE));
         ProxyTarget refusing = new ProxyTarget("web", endpoint(DEAD));
 
-        // The error text below blames this host, but it is ignored. Only the type, CONNECTION_REFUSED, counts.
+        // Report a failure with a misleading message. The node must classify the failure by its type,
+        // CONNECTION_REFUSED, and not by the message.
         reporter.result(
                 refusing,
                 new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
@@ -150,7 +151,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void checks_can_run_on_demand_and_against_any_address() throws Exception {
+    void health_checks_can_run_on_demand_and_against_any_address() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
 
         CheckResult result = loadBalancer
@@ -287,8 +288,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_latencies_of_a_removed_target_are_discarded_even_if_nobody_reads_the_metrics() throws Exception {
-        // These are the latencies of the health checks.
+    void health_check_latencies_of_a_removed_target_are_discarded_even_if_metrics_are_never_read() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         Map<?, ?> latencies = assertThat(probes.latencies())
                 .extracting("targets", InstanceOfAssertFactories.MAP)
@@ -301,7 +301,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void startup_does_not_wait_for_the_checks_of_targets_discovered_later() throws IOException {
+    void startup_waits_only_for_the_health_checks_of_the_initially_discovered_targets() throws IOException {
         String hanging = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
         start(config(true, "{:srv \"a\" :optional true " + hanging + "}"), this::answer);
         try (ServerSocket later = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {

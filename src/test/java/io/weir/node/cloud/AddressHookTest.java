@@ -24,9 +24,10 @@ class AddressHookTest {
 
     @Test
     @Timeout(120)
-    void an_address_move_is_reported_once_and_only_after_the_hook_confirms_it(@TempDir Path directory)
+    void moving_a_cloud_address_is_reported_once_and_only_after_the_hook_script_confirms_it(@TempDir Path directory)
             throws IOException, InterruptedException {
-        // The hook's "take" call moves the address. The next "status" call confirms the move.
+        // Create a fake hook script that logs its argument. It fails until it is called with "take", the command that
+        // moves the address to this node.
         Path calls = Files.createFile(directory.resolve("calls"));
         Path script = Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
         Desired desired = ConfigFile.parse("""

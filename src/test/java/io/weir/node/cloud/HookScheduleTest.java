@@ -19,8 +19,8 @@ class HookScheduleTest {
     private boolean takeHasEffect = true;
 
     /**
-     * Runs the schedule against a simulated cloud until second {@code end}, and returns each hook call with its time. A
-     * "status" call checks whether the addresses are routed to this node, and a "take" call moves them here.
+     * Advances a simulated clock to second {@code end}, and returns each call of the cloud hook script with its time. A
+     * "status" call asks whether the cloud routes the addresses to this node. A "take" call moves them to this node.
      */
     private List<String> runUntil(long end) {
         List<String> calls = new ArrayList<>();
@@ -42,9 +42,11 @@ class HookScheduleTest {
         return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
-    /** After taking the addresses, the master checks at growing intervals that they are still routed to this node. */
+    /**
+     * Also checks that the master then polls the cloud at growing intervals, to verify that it still has the addresses.
+     */
     @Test
-    void a_new_master_takes_the_addresses_at_once() {
+    void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");
         assertThat(schedule.failure()).isEmpty();
         assertThat(runUntil(35))
@@ -72,7 +74,7 @@ class HookScheduleTest {
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
-    /** The failure stays reported until a "status" call confirms that the addresses have moved. */
+    /** Also checks that the error is cleared only when the hook script confirms that the addresses have moved. */
     @Test
     void a_failed_move_of_the_addresses_is_retried_with_backoff() {
         isApiUp = false;
@@ -88,7 +90,7 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** After the timeout, a "take" call moves the addresses to this node. The failure must be reported before that. */
+    /** The node must report the timeout immediately, without waiting for its next attempt to move the addresses. */
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
         schedule.unanswered("it did not end in time", 0);
@@ -97,9 +99,9 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** A hook script that fails to move the addresses is retried with backoff. */
+    /** The script exits with 0 but has no effect. The node must retry it with backoff. */
     @Test
-    void a_hook_script_that_succeeds_without_moving_the_addresses_counts_as_failed() {
+    void a_hook_script_counts_as_failed_if_it_exits_with_0_but_does_not_move_the_addresses() {
         takeHasEffect = false;
         assertThat(runUntil(25))
                 .filteredOn(call -> call.startsWith("take"))

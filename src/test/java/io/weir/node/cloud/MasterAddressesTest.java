@@ -44,12 +44,13 @@ class MasterAddressesTest {
 
     @Test
     void a_standalone_node_claims_its_VIPs_and_NAT_source_addresses() {
-        // The node must not claim the listener addresses 127.0.0.1 (loopback) and 10.0.0.252 (a host address).
+        // The expected list omits two listener addresses that are not VIPs: 127.0.0.1, and the host's own address
+        // 10.0.0.252.
         assertThat(select("")).isEqualTo(ALL);
     }
 
     @Test
-    void a_node_with_keepalived_owns_the_addresses_only_while_it_is_the_master() {
+    void a_node_with_keepalived_claims_the_cloud_addresses_only_while_it_is_the_master() {
         isVrrpRunning = true;
         assertThat(select(FIFO)).isEmpty();
         roles = Map.of("clients", new Master(1));
@@ -59,7 +60,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_with_mixed_vrrp_roles_claims_only_its_locally_assigned_VIPs() {
+    void a_node_that_is_master_of_only_some_vrrp_instances_claims_only_the_VIPs_on_its_interfaces() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);
@@ -73,7 +74,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_master_whose_keepalived_was_killed_owns_nothing() {
+    void a_master_claims_no_addresses_after_keepalived_is_killed() {
         isVrrpRunning = true;
         roles = Map.of("clients", new Master(STARTED + 1));
         assertThat(select(FIFO)).isEqualTo(ALL);

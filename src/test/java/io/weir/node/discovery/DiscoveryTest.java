@@ -202,7 +202,7 @@ class DiscoveryTest {
         }
     }
 
-    /** The hung file system is reported as a problem. It does not delay shutdown either. */
+    /** Also checks that the hung file system is reported as a problem, and does not delay shutdown. */
     @Test
     void a_hung_file_system_does_not_delay_srv_lookups() throws IOException {
         replace("10.0.0.9:80\n");
@@ -274,7 +274,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_file_that_is_written_in_place_is_not_read_while_it_grows() throws IOException {
+    void a_target_file_is_not_loaded_while_it_is_still_being_written() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
@@ -326,7 +326,10 @@ class DiscoveryTest {
                         Optional.empty()));
     }
 
-    /** The file takes effect as soon as its new host names are resolved, or else after one second. */
+    /**
+     * A changed target file is applied as soon as its new host names are resolved. If DNS takes more than one second,
+     * the file is applied without those hosts.
+     */
     @Test
     void slow_dns_delays_a_change_of_the_target_file_by_at_most_one_second() throws IOException {
         replace("10.0.0.1:80\n");
@@ -361,7 +364,8 @@ class DiscoveryTest {
 
     @Test
     void a_target_file_is_reread_when_a_symlink_in_its_path_is_replaced() throws IOException {
-        // Kubernetes updates mounted files in this way.
+        // Create two versions of the file, and switch between them with a symlink, as Kubernetes does for mounted
+        // files.
         for (int version = 1; version <= 2; version++) {
             Files.writeString(
                     Files.createDirectory(directory.resolve("v" + version)).resolve("web"),

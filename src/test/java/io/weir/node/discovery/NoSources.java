@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Creates the {@link Discovery} for a test that gets no targets from SRV records or files. */
+/** Creates a {@link Discovery} for tests that do not use target discovery. */
 public final class NoSources {
 
     private NoSources() {}

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests whether Weir correctly predicts what real nftables rules do to a client's packet to port 8080. The tests share
- * a namespace, so each replaces the whole ruleset.
+ * Tests Weir's prediction of whether nftables drops a client's packet to port 8080. Each test replaces the whole
+ * ruleset, because all tests share one network namespace.
  */
 @LabTest
 class FirewallTest {

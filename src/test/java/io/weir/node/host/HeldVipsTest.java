@@ -19,8 +19,8 @@ class HeldVipsTest {
     private static final String VIP = "192.0.2.80";
 
     /**
-     * The result depends on the host's addresses, its VRRP role and its listeners. In every case, the host also has the
-     * fixed address 192.0.2.1, which is not a VIP.
+     * Each row gives a host's VRRP state, listeners and addresses, followed by the expected VIPs. The host always has
+     * the static address 192.0.2.1, which must not count as a VIP.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(nullValues = "-", delimiter = '|', textBlock = """
@@ -36,7 +36,7 @@ class HeldVipsTest {
         listener addresses unknown                       | MASTER | false | -                     | false | those of clients
         wildcard listener on a backup                    | BACKUP | true  | any                   | true  | -
         """)
-    void a_host_determines_which_vips_it_holds(
+    void the_vips_that_a_host_holds_are_derived_from_its_addresses_vrrp_role_and_listeners(
             String why, String role, boolean runs, String listeners, boolean isAssigned, String held) {
         Map<String, VipRole> roles = Told.of(String.valueOf(role))
                 .map(told -> Map.of("clients", VipRole.first(told, 1)))

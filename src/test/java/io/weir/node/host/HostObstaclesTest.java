@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests obstacles that depend on the route to a target, if the data path is not attached to its interface. */
+/**
+ * Tests the diagnosis of problems with a target's replies. The replies arrive on eth1, but the data path is attached
+ * only to eth0.
+ */
 @LabTest
 class HostObstaclesTest {
 
@@ -56,7 +59,7 @@ class HostObstaclesTest {
     }
 
     @Test
-    void replies_to_a_source_address_are_reported_without_a_firewall() throws Exception {
+    void full_nat_replies_that_bypass_the_data_path_are_a_problem_even_if_there_is_no_firewall() throws Exception {
         assertThat(obstacles(":full-nat"))
                 .anyMatch(text -> text.startsWith("the targets of web reply to its source addresses on eth1"));
     }

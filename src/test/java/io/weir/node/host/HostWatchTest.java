@@ -81,7 +81,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_new_address_triggers_the_callback_even_while_the_engine_is_busy() throws Exception {
+    void the_address_change_callback_runs_even_while_the_engine_thread_is_busy() throws Exception {
         CompletableFuture<Void> isBusy = new CompletableFuture<>();
         CompletableFuture<Void> mayContinue = new CompletableFuture<>();
         dataplane.onNetworkChange = () -> {

@@ -43,9 +43,9 @@ class NextHopWatchTest {
         namespaces.close();
     }
 
-    /** The neighbour entries remain after the watch is closed. */
+    /** Also checks that closing the {@link NextHopWatch} leaves the kernel's neighbour entries in place. */
     @Test
-    void the_watch_makes_the_kernel_resolve_next_hops_in_advance() throws Exception {
+    void the_kernel_is_asked_to_resolve_the_mac_addresses_of_next_hops_before_traffic_arrives() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {
@@ -106,7 +106,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void detaching_the_data_path_releases_all_managed_neighbour_entries() throws Exception {
+    void detaching_the_data_path_leaves_no_neighbour_entry_with_the_managed_flag() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, Endpoint.of("10.9.0.77", 80)));
             await("10.9.0.2", line -> line.contains("managed"));

@@ -39,9 +39,12 @@ class NodeSummaryTest {
         assertThat(SystemdNotifier.summary(SERVES)).isEqualTo("1 proxy, 2 targets");
     }
 
-    /** The summary must be one line, because systemd parses each line of an sd_notify message as a variable. */
+    /**
+     * The status text must be a single line, because systemd parses each line of an sd_notify message as a separate
+     * KEY=VALUE pair.
+     */
     @Test
-    void the_summary_has_only_the_first_line_of_a_kernel_error() {
+    void the_systemd_status_shows_only_the_first_line_of_a_kernel_error() {
         assertThat(SystemdNotifier.summary(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))
                 .isEqualTo("1 proxy, 2 targets; the data path is not attached to eth0: loading weir_tc failed: EACCES");
     }

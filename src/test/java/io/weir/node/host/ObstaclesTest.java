@@ -60,7 +60,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void only_a_firewall_with_a_forward_chain_may_drop_replies() throws IOException {
+    void a_firewall_is_suspected_of_dropping_replies_only_if_it_has_a_forward_chain() throws IOException {
         Firewall inputOnly =
                 Firewall.parse(CLOSED.replace("\"forward\"", "\"input\"").getBytes(StandardCharsets.UTF_8));
         Forwarding kernel = new Forwarding(_ -> "", _ -> List.of());
@@ -90,7 +90,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void the_firewall_check_uses_the_listener_ports_for_a_target_without_a_port() throws IOException {
+    void if_a_target_has_no_port_the_firewall_check_uses_the_listener_ports() throws IOException {
         Endpoint open = Endpoint.withoutPort("127.0.0.1");
         assertThat(of(listen(PortRange.of(5060), new PortRange(10000, 10100)), open, true))
                 .singleElement()
@@ -133,7 +133,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void advice_for_peers_vrrp_and_bfd_names_the_port_or_protocol() throws Exception {
+    void firewall_advice_names_the_port_or_protocol_to_open_for_cluster_vrrp_and_bfd_traffic() throws Exception {
         assertThat(adviceIfInputIsDroppedIn("firewalld"))
                 .containsExactly(
                         "firewalld drops connections from peers: firewall-cmd --permanent --add-port=7946/tcp && firewall-cmd --reload",

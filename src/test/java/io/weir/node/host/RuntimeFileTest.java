@@ -51,7 +51,7 @@ class RuntimeFileTest {
     }
 
     @Test
-    void a_failed_update_returns_false_and_is_retried() throws IOException {
+    void a_failed_write_of_a_runtime_file_returns_false_and_is_retried() throws IOException {
         Path parent = Files.createFile(directory.resolve("parent"));
         LineFile file = RuntimeFile.VIPS.at(parent.resolve("vips"));
         assertThat(file.update(List.of("one"), "this test sees a failure")).isFalse();

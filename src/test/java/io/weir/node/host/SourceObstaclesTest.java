@@ -128,7 +128,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_IPv6_proxy_causes_a_warning_if_its_IPv4_source_address_cannot_fail_over() {
+    void nat_from_IPv6_to_IPv4_causes_a_warning_if_the_source_address_cannot_fail_over() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -201,8 +201,7 @@ class SourceObstaclesTest {
             ''                             | :source-addresses ["192.0.2.80"]                                   | is the same on all nodes
             :source-addresses ["10.9.0.1"] | :revisions true :source-networks ["10.9.0.0/28"]                   | is the same on all nodes
             """)
-    void with_BGP_a_nat_source_address_causes_a_warning_if_it_can_break_connections(
-            String keys, String settings, String warning) {
+    void nat_source_addresses_that_are_unsafe_with_BGP_cause_a_warning(String keys, String settings, String warning) {
         assertThat(Node.of(FULL + keys, BGP + settings, FAR).risks())
                 .singleElement()
                 .asString()

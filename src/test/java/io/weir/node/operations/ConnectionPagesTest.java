@@ -131,8 +131,8 @@ class ConnectionPagesTest {
     }
 
     /**
-     * Returns a random endpoint. Each part of its address and port is -1, 0 or 1. The value -1 has all bits set, so it
-     * sorts wrongly if the code compares signed numbers.
+     * Returns a random endpoint whose address and port are built from the values -1, 0 and 1. The value -1 exposes code
+     * that wrongly sorts them as signed numbers.
      */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
@@ -158,7 +158,8 @@ class ConnectionPagesTest {
 
     @Test
     void pages_of_connections_omit_flows_that_have_timed_out() {
-        // The buffer holds only 8 flows, so timed-out flows alone can fill it.
+        // Mark 96 of 100 flows as timed out. That is enough to fill the 8-entry paging buffer with timed-out flows
+        // only.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
                 (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));
@@ -177,7 +178,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_listing_continues_with_its_own_scan_if_an_earlier_listing_stopped_at_the_same_cursor() {
+    void paging_through_connections_does_not_reuse_the_stale_cache_of_an_abandoned_listing() {
         track(IntStream.of(1, 2, 3, 5));
         after(0, 2);
         track(IntStream.of(4));
@@ -187,7 +188,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void requesting_each_page_twice_needs_only_two_flow_table_scans() {
+    void paging_needs_only_two_flow_table_scans_in_total_even_if_each_page_is_requested_twice() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

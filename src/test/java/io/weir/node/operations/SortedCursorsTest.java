@@ -14,12 +14,18 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Uses enough cursors to fill several batches. Taking all of them also makes the buffer shrink. */
+/**
+ * Tests the buffer that sorts paging cursors. The tests use enough cursors to fill several batches, and to make the
+ * buffer shrink as it is emptied.
+ */
 class SortedCursorsTest {
 
     private static final int COUNT = 10_000;
 
-    /** Returns a random number, or often an extreme one, so that many cursors have the same prefix. */
+    /**
+     * Returns random bits for an address or port. Most results are boundary values, so that many sort keys start with
+     * the same bytes.
+     */
     private static long bits(RandomGenerator random) {
         long[] choices = {0, 1, -1, Long.MIN_VALUE, Long.MAX_VALUE, random.nextLong()};
         return choices[random.nextInt(choices.length)];
@@ -53,7 +59,7 @@ class SortedCursorsTest {
     }
 
     @Test
-    void cursors_of_both_address_families_are_taken_in_their_natural_order() {
+    void ipv4_and_ipv6_paging_cursors_are_returned_in_sorted_order() {
         Seed.times(3, random -> {
             List<Cursor> cursors = cursors(random);
 
@@ -62,7 +68,7 @@ class SortedCursorsTest {
     }
 
     @Test
-    void a_full_buffer_keeps_the_smallest_cursors_without_gaps() {
+    void an_overflowing_sort_buffer_discards_only_the_largest_cursors() {
         Seed.times(3, random -> {
             List<Cursor> cursors = cursors(random);
             int capacity = random.nextInt(2, COUNT);

@@ -154,8 +154,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void an_operation_on_an_unknown_proxy_or_target_is_refused_with_a_specific_reason() {
-        // An unresolved DNS name and an undrain of a target that is not draining also have their own reasons.
+    void invalid_target_operations_are_refused_with_a_specific_reason() {
         Endpoint stranger = Endpoint.of("10.0.0.9", 80);
         assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.drains().start("web", stranger));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.drains().start("none", FIRST));

@@ -49,8 +49,8 @@ class ClusterServiceTest {
                 ClusterService other = node(2, "lb")) {
             one.membership().start();
             other.membership().start();
-            // If two nodes have the same name, the cluster normally excludes the younger node. These two start almost
-            // together, so their random ids decide which node is excluded.
+            // The cluster must exclude one of the two nodes, because they have the same name. Accept either node: they
+            // start almost together, so their random IDs decide.
             Await.until(
                     "one node is excluded", () -> excluded(one, other).findAny().isPresent());
             assertThat(excluded(one, other).map(ClusterService::behind))
@@ -61,10 +61,11 @@ class ClusterServiceTest {
         }
     }
 
-    /** Both the node's readiness and the sync command must wait. */
+    /** Until the seed node answers, the joining node must not become ready, and its sync command must not succeed. */
     @Test
     void a_joining_node_waits_for_a_slow_seed_node() {
-        // Until the slow node starts, the kernel accepts connections to its port, but no handshake gets an answer.
+        // The node "slow" opens its port here, but is started later. Until then, it accepts TCP connections without
+        // answering the cluster handshake.
         try (Engine engine = engine();
                 ClusterService joining = node(1, "lb-1");
                 ClusterService slow = node(2, "lb-2")) {

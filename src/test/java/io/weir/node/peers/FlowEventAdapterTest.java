@@ -56,9 +56,8 @@ class FlowEventAdapterTest {
     }
 
     /**
-     * A node finds the flows to replicate in two places: in events and in the BPF flow table. The table stores no IPv6
-     * zone (%eth0), so the zone must also be removed from events. Otherwise peers would get two different records for
-     * one flow.
+     * Flow events include the target's IPv6 zone (%eth0), but the BPF flow table does not. A node replicates flows from
+     * both sources. If it kept the zone, peers would get two different records for one flow.
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {

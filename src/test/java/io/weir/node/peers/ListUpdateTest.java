@@ -25,10 +25,10 @@ class ListUpdateTest {
     Path directory;
 
     /**
-     * Reloads an access list file on node "lb-1".
+     * Simulates a reload on node "lb-1", while an earlier version of the access list is active.
      *
-     * @param node the node that loaded the list that is currently in use
-     * @param time when that node loaded the list
+     * @param node the node that loaded the active version
+     * @param time when the active version was loaded
      */
     private ListUpdate reload(Path file, String node, long time) {
         Prefixes active = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);

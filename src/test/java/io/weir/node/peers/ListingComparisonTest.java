@@ -26,8 +26,10 @@ class ListingComparisonTest {
     private static final String SOURCE = "file:web";
 
     /**
-     * Returns the seconds at which this node reports a difference. Each argument maps a second to the version of the
-     * target list that one node has at that time.
+     * Simulates 100 seconds, and returns the seconds in which this node reports a target list mismatch.
+     *
+     * @param here gives the version of this node's target list at each second
+     * @param there gives the version of the peer's target list at each second
      */
     private static List<Integer> alarms(IntUnaryOperator here, IntUnaryOperator there) {
         ListingComparison self = new ListingComparison();
@@ -56,13 +58,13 @@ class ListingComparisonTest {
     }
 
     @Test
-    void no_alarm_is_raised_if_a_changing_target_list_lags_by_10_seconds() {
+    void no_alarm_is_raised_if_one_node_sees_target_list_changes_10_seconds_late() {
         assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
         assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
     }
 
     @Test
-    void a_missed_change_raises_an_alarm_that_ends_when_the_peer_catches_up() {
+    void a_peer_with_an_outdated_target_list_causes_an_alarm_until_it_catches_up() {
         assertThat(alarms(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
                 .isEqualTo(IntStream.range(50, 70).boxed().toList());
     }

@@ -41,7 +41,8 @@ class MemberNoticesTest {
 
     @ParameterizedTest
     @MethodSource("events")
-    void each_membership_event_maps_to_its_notice(MembershipEvent event, MemberChange change, String detail) {
+    void each_cluster_membership_event_is_converted_to_the_matching_notification(
+            MembershipEvent event, MemberChange change, String detail) {
         assertThat(event.notice()).isEqualTo(new MemberNotice(NODE, change, detail));
     }
 }

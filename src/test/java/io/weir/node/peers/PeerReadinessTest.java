@@ -37,9 +37,9 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
-    /** Peers that are out of service are ignored. */
+    /** Also checks that a peer with missing connections is not reported if it is out of service. */
     @Test
-    void a_node_finds_the_peer_that_has_not_received_all_connections() {
+    void a_node_detects_which_peer_is_missing_replicated_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 
@@ -49,7 +49,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void an_older_peer_that_does_not_report_its_readiness_counts_as_ready() {
+    void a_peer_counts_as_ready_if_its_version_is_too_old_to_report_readiness() {
         assertThat(new PeerReadiness(Map.of(TWO, holding(true), THREE, Standing.UNKNOWN)).inService())
                 .containsExactly(THREE);
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests when a node assigns a BPF map index to the target of a connection that a peer has replicated. */
+/** Tests how a node adds the targets of replicated connections to its BPF target map. */
 class ReplicaTargetsTest {
 
     private static final String PROXIES = """
@@ -65,9 +65,8 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void replicated_flows_add_only_usable_targets_to_the_target_map(
+    void the_target_of_a_replicated_flow_is_added_to_the_map_only_if_this_node_can_forward_the_flow(
             Protocol protocol, String proxy, String address, int port, String expected) {
-        // A target is usable if this node could forward the flow to it.
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);
         FlowRecord flow =

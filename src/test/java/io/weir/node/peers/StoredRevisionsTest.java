@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_revision_does_not_record_which_node_read_an_access_list_or_when() throws IOException {
+    void the_first_configuration_revision_stores_access_lists_without_a_node_name_or_timestamp() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -108,8 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_access_list_is_read_from_its_file_if_the_revision_has_no_copy() throws IOException {
-        // If the file is invalid, the node falls back to its cached copy of the list.
+    void an_access_list_missing_from_the_stored_configuration_is_read_from_its_file_or_the_cache() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -124,8 +123,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The old revision names the list file, but has no copy of its entries. The test empties the file and reloads. The
-     * rollback must still bring the entries back.
+     * The stored configuration has only the path of the access list file, not its entries. The test empties the file
+     * and reloads. A rollback must still restore the entries.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -175,7 +174,10 @@ class StoredRevisionsTest {
         }
     }
 
-    /** If only the process has restarted, the node still starts with the revision that it was running. */
+    /**
+     * Also checks that a process restart without a reboot succeeds, and keeps the configuration revision that was
+     * running.
+     */
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
@@ -190,9 +192,11 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_detects_lost_revisions_even_if_the_marker_file_is_empty() throws IOException {
+    void startup_detects_lost_configuration_revisions_even_if_the_file_naming_the_active_one_is_empty()
+            throws IOException {
         Revision running = runWithList();
-        // The marker file "running" shows that the node has run a revision before.
+        // Empty the marker file "running". Its mere existence tells the node that stored configuration revisions should
+        // exist.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backup_stops_warning_ten_seconds_after_its_traffic_stops() {
+    void the_warning_about_traffic_on_a_vrrp_backup_ends_ten_seconds_after_the_traffic_stops() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -88,8 +88,9 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_a_routed_VIP_causes_no_warning_on_a_vrrp_master() {
-        // The node counts as a master, although it is the master of only one of its two VRRP instances.
+    void a_master_of_any_vrrp_instance_does_not_warn_about_traffic_to_a_VIP_outside_its_subnets() {
+        // Make the node the master of one of two VRRP instances. A VIP outside the local subnets may then be routed
+        // here on purpose, so only the on-link VIP must cause a warning.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -113,9 +113,8 @@ class FailingProxiesTest {
         assertThat(at(35)).isEmpty();
     }
 
-    /** Refused connections raise no alert on such a proxy. */
     @Test
-    void a_proxy_with_a_port_range_raises_an_alert_only_for_unanswered_connections() {
+    void a_proxy_with_a_port_range_raises_an_alert_for_unanswered_connections_but_not_for_refused_ones() {
         port = "\"10000-10100\"";
         at(0);
         fail(100, Failure.REFUSED, 1);
@@ -143,7 +142,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void connections_that_fail_while_no_target_is_usable_never_raise_the_alert() {
+    void connection_failures_do_not_count_towards_an_alert_while_the_proxy_has_no_usable_target() {
         at(0);
         weight = new Reason.Excluded(Exclusion.DRAINED, true);
         fail(3, Failure.REFUSED, 1);
@@ -152,9 +151,9 @@ class FailingProxiesTest {
         assertThat(at(3)).isEmpty();
     }
 
-    /** The alert does not come back when the node becomes master again. */
+    /** Also checks that the alert stays cleared when the node becomes master again. */
     @Test
-    void becoming_a_vrrp_backup_clears_the_alert() {
+    void becoming_a_vrrp_backup_clears_the_connection_failure_alert() {
         address = "";
         at(0);
         fail(3, Failure.REFUSED, 1);
@@ -168,7 +167,7 @@ class FailingProxiesTest {
     /** keepalived reports no VRRP state here. The node notices the failover only because the host loses the VIP. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void the_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
+    void the_connection_failure_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
         address = listsVip ? address : "";
         host = Hosts.host(Hosts.VIP);
         at(0);
@@ -184,7 +183,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void the_alert_stays_when_the_host_loses_an_address_other_than_the_VIP() {
+    void the_connection_failure_alert_stays_when_the_host_loses_an_address_other_than_the_VIP() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         at(0);
         fail(3, Failure.REFUSED, 1);
@@ -192,9 +191,9 @@ class FailingProxiesTest {
         assertThat(at(2)).hasSize(1);
     }
 
-    /** The alert does not come back when the node leaves standby. */
+    /** Also checks that the alert stays cleared when the node leaves standby mode. */
     @Test
-    void entering_standby_clears_the_alert() {
+    void entering_standby_mode_clears_the_connection_failure_alert() {
         at(0);
         fail(3, Failure.REFUSED, 1);
         assertThat(at(2)).hasSize(1);

@@ -70,7 +70,9 @@ class MissingVipsTest {
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
 
-    /** The removed VIP is outside the host's subnets. Such a VIP is routed to the host, and need not be assigned. */
+    /**
+     * A routed VIP lies outside the host's subnets. Routers deliver its traffic even if no interface has the address.
+     */
     @Test
     void a_routed_VIP_is_not_reported_as_lost_when_it_is_removed_from_the_loopback_interface() {
         HostAddresses host = host(VIP);
@@ -88,9 +90,9 @@ class MissingVipsTest {
                 .containsExactly(VIP);
     }
 
-    /** The node is master of one VRRP instance and backup of another. A VIP that it never had is not reported. */
+    /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_that_is_both_master_and_backup_reports_only_VIPs_that_it_has_lost() {
+    void a_node_with_mixed_vrrp_roles_reports_a_missing_VIP_only_if_it_held_that_VIP_before() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
@@ -126,7 +128,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_reports_a_VIP_as_missing_if_no_host_answers_for_it() {
+    void a_node_without_a_vrrp_role_reports_a_VIP_as_missing_if_no_host_holds_the_VIP() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);

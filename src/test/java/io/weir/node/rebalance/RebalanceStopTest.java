@@ -52,7 +52,7 @@ class RebalanceStopTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_resets_no_connection_if_the_kernel_refuses_its_lookup_table() {
+    void a_rebalance_resets_no_connection_if_the_lookup_table_cannot_be_updated() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();
         rig.dataplane.refuses = _ -> true;
@@ -95,7 +95,7 @@ class RebalanceStopTest extends RebalanceFixture {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
+    void a_rebalance_stops_on_a_reload_a_failover_a_refused_connection_or_a_shutdown(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = steering();
         switch (event) {
@@ -125,7 +125,8 @@ class RebalanceStopTest extends RebalanceFixture {
     }
 
     /**
-     * Also checks two things about the running rebalance: the status shows it, and it ends when its caller disconnects.
+     * Also checks that the target status shows the first rebalance, and that this rebalance ends when the API client
+     * disconnects.
      */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RebalanceTest extends RebalanceFixture {
 
-    /** The seed is fixed, because a few random sequences would exceed the bounds that the tests assert. */
+    /** The seed is fixed to keep the tests stable. Some seeds would spread the connections too unevenly. */
     private final Random hashes = new Random(1);
 
     private long nowMs;
@@ -87,7 +87,8 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
-        // The rate is 10 resets per second. Even after a long pause, one step resets only 10 connections.
+        // The rate limit is 10 resets per second. A single step() resets at most 10 connections, even after a long
+        // pause.
         open(90, 0, 0);
         RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
@@ -98,7 +99,7 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_plans_each_route_separately() {
-        // The plan leaves out UDP flows, and routes with session persistence.
+        // A rebalance skips UDP flows. It also skips any route that has session persistence.
         configure(THREE + """
                  :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
                                  {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]

@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void the_forecast_covers_only_the_configuration_file_in_use_or_its_replacement() throws IOException {
+    void a_reload_is_not_forecast_for_a_configuration_file_that_the_node_will_not_use() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");

@@ -40,7 +40,7 @@ class ReloadRequestsTest {
         requests.request("SIGHUP");
         Thread closing = Thread.ofVirtual().start(requests::close);
 
-        ends.release(2); // the second reload may have started before close()
+        ends.release(2); // let both reloads finish, in case the second one has started
 
         assertThat(closing.join(java.time.Duration.ofSeconds(10))).isTrue();
         requests.request("SIGHUP");

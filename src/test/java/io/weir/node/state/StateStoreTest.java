@@ -55,7 +55,7 @@ class StateStoreTest {
     private static final StateFile.Origin REBOOT = new StateFile.Origin("boot-2", "/etc/weir/weir.edn", false);
     private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
 
-    /** A file in version 1 of the format. Every later version must read it. */
+    /** A state file in format version 1. All future releases of Weir must be able to read it. */
     private static final String VERSION_1 = """
             weir-state 1
             boot boot-1
@@ -236,10 +236,10 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void a_restart_keeps_drains_unless_the_new_process_is_a_different_weir_instance(
+    void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // A process counts as a different instance if it uses another configuration file and finds no pinned data path,
-        // although the host has not rebooted.
+        // The saved drain is discarded only if all three conditions hold: the configuration path differs, there are no
+        // pinned BPF maps, and the host has not rebooted.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

@@ -165,7 +165,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_guessed_vrrp_role_is_not_saved_until_keepalived_reports_that_role() throws Exception {
+    void an_inferred_vrrp_role_is_saved_only_after_keepalived_confirms_it() throws Exception {
         inferred = Optional.of(Map.of("clients", VipRole.Told.MASTER));
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {

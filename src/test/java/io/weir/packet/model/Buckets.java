@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Token buckets for rate limits, per client or per target. One connection costs HZ tokens, where HZ is the number of
- * jiffies per second. A limit of N connections per second then adds exactly N tokens per jiffy, without fractions.
+ * Token buckets for rate limits, per client or per target. To avoid fractions, one connection costs HZ tokens (HZ is
+ * the number of jiffies per second). A rate of N connections per second thus refills N tokens per jiffy.
  */
 final class Buckets<T> {
 
@@ -17,8 +17,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. Takes tokens now if the limit counts connection attempts. If it counts
-     * completed handshakes, {@link #completes} takes the tokens later.
+     * Whether the rate limit allows a new flow. A limit on connection attempts is charged here. A limit on completed
+     * handshakes is charged later, in {@link #completes}.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {

@@ -67,8 +67,8 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // An incremental update (RFC 1624) removes the old bytes from the checksum by adding their complement. Data of
-        // odd length was summed with a zero byte as padding, so also add the complement of that byte, 0xff.
+        // For an odd length, the old checksum included a zero padding byte. The update (RFC 1624) adds the complement
+        // of every old byte, and the complement of the padding is 0xff.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

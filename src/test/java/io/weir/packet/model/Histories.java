@@ -78,16 +78,16 @@ final class Histories {
     /** A frame and the interface where it arrives. */
     record Arrival(boolean fromTargets, Side side, byte[] frame) {}
 
-    /** Returns a random pause in seconds, up to five minutes. It has an extra 2 ms, so it never equals a timeout. */
+    /** Returns a random pause in seconds, up to five minutes. Adds 2 ms, so that no pause ends exactly on a timeout. */
     double pause() {
         int[] halves = {1, 1, 2, 3, 4, 10, 21, 22, 60, 61, 62, 118, 122, 602};
         return halves[random.nextInt(halves.length)] * 0.5 + 0.002;
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST counts as a failure if
-     * the flow is younger than one second. At exactly that age, the kernel and the model could disagree, because only
-     * the kernel's clock keeps running during the test.
+     * Returns a random flow age in milliseconds. Avoids exactly one second, which is the age limit for counting a
+     * target's RST as a failure. At that boundary the kernel and the model could disagree, because only the kernel's
+     * clock keeps running.
      */
     private int age() {
         int seconds = random.nextInt(20);

@@ -23,8 +23,8 @@ import java.util.TreeMap;
 final class Memory {
 
     /**
-     * The maximum number of established UDP flows from one client address and port. One client port can open many flows
-     * by sending to many VIP ports. Flows beyond the limit stay half-open, so the flow table may evict them.
+     * The maximum number of established UDP flows per client address and port. A client can reach the limit by sending
+     * to many VIP ports. Further flows stay half-open and can be evicted.
      */
     private static final int UDP_FLOWS_OF_PORT = 16;
 

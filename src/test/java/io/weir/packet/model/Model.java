@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. The report is ignored if replies from the target would match both this flow
-     * and an existing replica. Returns false in that case.
+     * Applies a peer's report about a flow. Returns false and ignores the report if the flow collides with a stored
+     * replica, meaning that the target's replies would match both.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -235,9 +235,10 @@ final class Model {
     }
 
     /**
-     * Handles a SYN that matches an existing flow. Returns true if the SYN goes to that flow's target, and false if the
-     * caller must choose a new target. If the old flow is still open, it stays in the table until the new handshake
+     * Handles a SYN that matches an existing flow. If that flow is still open, it is kept until the new handshake
      * completes.
+     *
+     * @return true if the SYN goes to the existing flow's target; false if the caller must choose a target
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the same random packet sequences through the BPF programs and through the model, and compares the results. A
- * failed sequence is repeated with a comparison after each packet, to find the first packet that differs.
+ * Runs the same random packet sequences through the BPF programs and a reference model, and compares the results. After
+ * a mismatch, the test replays the sequence step by step to find the first packet that differs.
  */
 @KernelTest
 class ModelTest {
@@ -176,8 +176,8 @@ class ModelTest {
     }
 
     /**
-     * Whether the frame has an IPv6 address that cannot be routed: link-local, multicast or loopback. The test skips
-     * these frames, because the data path still forwards them if it happens to have a cached next hop.
+     * Whether the frame has a link-local, multicast or loopback IPv6 address. The test skips such frames because their
+     * result is unpredictable: the data path forwards them only if a next hop happens to be cached.
      */
     private static boolean isScoped(byte[] frame) {
         Reading packet = new Reading(frame);

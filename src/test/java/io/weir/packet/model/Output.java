@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check. A reply passes if it arrived on the interface that leads back to its source address. If
-     * that route uses a stacked interface, such as a VLAN device, any reply with a VLAN tag passes too.
+     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its source address.
+     * If that interface is stacked on another, as a VLAN device is, any VLAN-tagged reply also passes.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -83,9 +83,8 @@ final class Output {
     /**
      * Returns the reason code for a packet to a link-local address.
      *
-     * <p>Normally, the data path leaves a packet to the kernel's stack if the packet has a VLAN tag, has IP options or
-     * exceeds the MTU. With a link-local address, the stack would choose the wrong interface or find no route. So the
-     * data path drops the packet instead.
+     * <p>The packet is dropped if it has a VLAN tag, has IP options or exceeds the MTU. Such packets need the kernel's
+     * stack, which would choose the wrong interface or find no route for a link-local address.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {

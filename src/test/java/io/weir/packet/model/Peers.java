@@ -43,8 +43,8 @@ final class Peers {
     }
 
     /**
-     * Adds a replica of a peer's flow. This node may already forward the same connection without having seen its
-     * handshake (state PICKED_UP). In that case, this node becomes the flow's owner at once.
+     * Adds a replica of a peer's flow. If this node already picked up the same connection mid-stream (state PICKED_UP),
+     * it takes over the flow at once.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)

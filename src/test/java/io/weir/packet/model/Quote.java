@@ -50,7 +50,7 @@ final class Quote {
         return destination;
     }
 
-    /** Returns the flow key that a reply to the packet quoted in the ICMP error would have. */
+    /** Returns the flow key of the quoted packet, with source and destination swapped. */
     Key answer() {
         return new Key(destination, packet.frame.u16(transport + 2), source, packet.frame.u16(transport), protocol);
     }

@@ -27,7 +27,9 @@ import java.util.Set;
 /** Generates random configurations for the packets of {@link Histories}. */
 record RandomSetups(Random random) {
 
-    /** If {@code small} is true, the flow table is so small that flows get evicted. */
+    /**
+     * Returns a random configuration. If {@code small} is true, the flow table has one bucket, which forces evictions.
+     */
     Setup setup(boolean small) {
         Setup setup = Setup.usual().withListeners(listeners());
         for (int group = 0; group < 4; group++) {

@@ -73,8 +73,8 @@ final class Translation {
     }
 
     /**
-     * Translates an ICMP error. The packet that the error quotes travelled in the opposite direction. So for the quoted
-     * packet, this method applies {@code flow} with source and destination swapped.
+     * Translates an ICMP error and the packet that it quotes. The quoted packet travelled in the opposite direction, so
+     * its translation has source and destination swapped.
      */
     void translateError(Quote quote, Rewrite flow) {
         int from = packet.transport;

@@ -68,7 +68,8 @@ final class Unconfirmed {
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
             // The target sent data instead of a SYN-ACK or RST, so this packet belongs to another connection.
-            // The BPF code also treats an ACK without data this way. This model does not, because no test sends one.
+            //
+            // The BPF code applies the same rule to empty ACKs. The model omits that case, because no test produces it.
             half.another = true;
             return null;
         }
@@ -129,7 +130,7 @@ final class Unconfirmed {
         return ahead >= 0 && ahead < 65536;
     }
 
-    /** Whether a packet comes from the half-open flow's target and confirms the flow. */
+    /** Whether a reply passes the reverse path check and establishes the half-open flow. */
     private boolean answerConfirms(Hook hook, Side side, Reading packet, Flow half) {
         boolean proven = output.isFromTarget(hook, side, packet);
         half.unproven |= !proven && packet.protocol == TCP && (packet.tcpFlags & RST) == 0;
@@ -278,11 +279,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded. Returns false if the flow table is
-     * full.
+     * Tries to mark a flow's handshake as complete, and returns whether that succeeded. The attempt fails if the flow
+     * table is full, or if another flow already matches the target's replies.
      *
-     * <p>It also fails if another flow already matches the target's replies. For a packet from the target, it then
-     * returns false. For a packet from the client, it throws {@link Refusal}.
+     * @throws Refusal if the packet comes from the client, and another flow already matches the target's replies
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -54,8 +54,8 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * The reverse path check: whether the route to {@code address} uses the interface {@code side}. An address that is
-     * routed through a tunnel passes on every interface, because its packets may arrive on any of them.
+     * Models the reverse path check. Returns whether the route to {@code address} uses the interface {@code side}.
+     * Always returns true if the route uses a tunnel, because tunnelled packets may arrive on any interface.
      */
     static boolean leadsTo(IpAddress address, Side side) {
         if (isIn(address, "10.8.0.0/24", "2001:db8:8::/64")) {

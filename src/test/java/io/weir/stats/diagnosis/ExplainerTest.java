@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how {@code weir explain} words the data path's decisions. The lab tests check the decisions themselves. */
+/**
+ * Tests the text that {@code weir explain} prints for each decision of the data path. Whether the decisions are correct
+ * is checked by the lab tests.
+ */
 class ExplainerTest {
 
     private static final String FULL_NAT = ":mode :full-nat ";
@@ -77,8 +80,10 @@ class ExplainerTest {
         }
 
         /**
-         * Returns the texts that {@code weir explain} prints for the step named {@code step}. {@code source} is the NAT
-         * source address, or empty if the target sees the client's address.
+         * Returns the output of {@code weir explain} for one processing step.
+         *
+         * @param step the name of the step, such as "target" or "failover"
+         * @param source the NAT source address, or empty if the target sees the client's address
          */
         List<String> explain(String step, Protocol protocol, String client, Choice choice, String source) {
             Question question = new Question(
@@ -159,7 +164,10 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /** Per-datagram UDP flows are an exception: they are not replicated, so failover is never mentioned for them. */
+    /**
+     * Also checks that {@code weir explain} omits failover for UDP with {@code :per-datagram}, because such flows are
+     * not replicated.
+     */
     @Test
     void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
@@ -206,7 +214,7 @@ class ExplainerTest {
     }
 
     @Test
-    void during_a_rebalance_each_weight_is_shown_with_its_reason() {
+    void explain_shows_the_reason_for_each_target_weight_during_a_rebalance() {
         assertThat(new Node("", "", Map.of(Endpoint.of("10.0.0.1", 80), "rebalancing")).explain("group", TCP))
                 .containsExactly(
                         "10.0.0.1:80 has the weight 100: rebalancing", "10.0.0.2:80 has the weight 100: as configured");
