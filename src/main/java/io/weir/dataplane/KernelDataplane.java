@@ -184,9 +184,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                     }
                     tables.apply(put);
                 }
-                case Write.PutSniRoute put -> {
+                case Write.PutRoute(Image.SniKey _, var _) -> {
                     sniRouting.start();
-                    tables.apply(put);
+                    tables.apply(write);
                 }
                 default -> tables.apply(write);
             }

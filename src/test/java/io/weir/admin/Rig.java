@@ -149,8 +149,7 @@ public final class Rig implements AutoCloseable {
      * counts.
      */
     public void waitFor(NodeId... peers) {
-        engine.report(new ClusterUpdate(
-                new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
+        engine.report(ClusterUpdate.ofDraining(new NodeId("lb-1"), Set.of(peers)));
     }
 
     private final Connections connections = new TrackedConnections(flows, FakeFlows.names());

@@ -73,11 +73,11 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 Map.of(wildcard, new Image.Route(3, true), longest, new Image.Route(7, false));
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                routes.forEach((key, route) -> dataplane.apply(new Write.PutSniRoute(key, route)));
+                routes.forEach((key, route) -> dataplane.apply(new Write.PutRoute(key, route)));
             }
             try (KernelDataplane dataplane = open(settings)) {
                 assertThat(dataplane.read().routes()).isEqualTo(routes);
-                dataplane.apply(new Write.RemoveSniRoute(longest));
+                dataplane.apply(new Write.RemoveRoute(longest));
                 assertThat(dataplane.read().routes()).containsOnlyKeys(wildcard);
                 return null;
             }
@@ -92,7 +92,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 write(dataplane);
                 Image full = dataplane.read();
                 full.services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
-                full.routes().keySet().forEach(key -> dataplane.apply(new Write.RemoveRoute((Image.RouteKey) key)));
+                full.routes().keySet().forEach(key -> dataplane.apply(new Write.RemoveRoute(key)));
                 full.ports().keySet().forEach(port -> dataplane.apply(new Write.PutPort(port, 0)));
                 full.groups().keySet().forEach(key -> dataplane.apply(new Write.PutGroup(key, Image.Slice.EMPTY)));
                 full.targets().forEach((index, target) -> dataplane.apply(new Write.RemoveTarget(index, target)));

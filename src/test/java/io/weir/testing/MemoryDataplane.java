@@ -175,8 +175,6 @@ public final class MemoryDataplane implements Dataplane {
             case Write.RemoveService remove -> services.remove(remove.key());
             case Write.PutRoute put -> routes.put(put.key(), put.route());
             case Write.RemoveRoute remove -> routes.remove(remove.key());
-            case Write.PutSniRoute put -> routes.put(put.key(), put.route());
-            case Write.RemoveSniRoute remove -> routes.remove(remove.key());
             case Write.PutPort put -> {
                 ports.put(put.port(), put.bits());
                 ports.remove(put.port(), 0);

@@ -40,13 +40,12 @@ public record EngineFactListener(
 
     @Override
     public void participants(Set<NodeId> peers) {
-        engine.accept(new ClusterUpdate(self, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers)));
+        engine.accept(ClusterUpdate.ofDraining(self, peers));
     }
 
     @Override
     public void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
-        Map<ProxyTarget, PeersCounted> counts = Map.of(target, new PeersCounted(drain, connections));
-        engine.accept(new ClusterUpdate(self, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty()));
+        engine.accept(ClusterUpdate.ofCounts(self, target, new PeersCounted(drain, connections)));
     }
 
     @Override

@@ -155,10 +155,10 @@ public final class ConfigTables implements AutoCloseable {
                 names.noteListenerRemoved();
                 mayHaveUnused = true;
             }
-            case Write.PutRoute put -> services.put(put.key(), put.route());
-            case Write.RemoveRoute remove -> services.remove(remove.key());
-            case Write.PutSniRoute put -> names.put(put.key(), put.route());
-            case Write.RemoveSniRoute remove -> names.remove(remove.key());
+            case Write.PutRoute(Image.RouteKey key, var route) -> services.put(key, route);
+            case Write.PutRoute(Image.SniKey key, var route) -> names.put(key, route);
+            case Write.RemoveRoute(Image.RouteKey key) -> services.remove(key);
+            case Write.RemoveRoute(Image.SniKey key) -> names.remove(key);
             case Write.PutPort put -> ports.put(put.port(), put.bits());
             case Write.PutParameters put -> {
                 guards.putLinks(put.parameters().guarded());

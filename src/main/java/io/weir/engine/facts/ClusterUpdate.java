@@ -35,29 +35,21 @@ public record ClusterUpdate(
         Function<NodeId, String> names)
         implements Event.ExternalFact {
 
-    public ClusterUpdate(
-            NodeId self,
-            Map<ProxyTarget, SharedFact.Health> health,
-            Map<ProxyTarget, SharedFact.Circuit> circuits,
-            Map<ProxyTarget, SharedFact.Drain> drains,
-            Map<ProxyTarget, PeersCounted> counts,
-            Map<ProxyTarget, Long> connections,
-            Optional<Set<NodeId>> draining) {
-        this(self, health, circuits, drains, Map.of(), counts, connections, draining, Set.of(), NodeId::name);
+    private ClusterUpdate(
+            NodeId self, Map<ProxyTarget, PeersCounted> counts, Optional<Set<NodeId>> draining, Set<Kind> unshared) {
+        this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, Map.of(), draining, unshared, NodeId::name);
+    }
+
+    public static ClusterUpdate ofCounts(NodeId self, ProxyTarget target, PeersCounted counted) {
+        return new ClusterUpdate(self, Map.of(target, counted), Optional.empty(), Set.of());
+    }
+
+    public static ClusterUpdate ofDraining(NodeId self, Set<NodeId> peers) {
+        return new ClusterUpdate(self, Map.of(), Optional.of(peers), Set.of());
     }
 
     public static ClusterUpdate without(NodeId self, Set<Kind> unshared) {
-        return new ClusterUpdate(
-                self,
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Optional.empty(),
-                unshared,
-                NodeId::name);
+        return new ClusterUpdate(self, Map.of(), Optional.empty(), unshared);
     }
 
     public ClusterUpdate {

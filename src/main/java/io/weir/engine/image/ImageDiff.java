@@ -89,7 +89,7 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), ImageDiff::put);
+        puts(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), Write.PutRoute::new);
         puts(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICES), Write.PutService::new);
         puts(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
     }
@@ -101,7 +101,7 @@ public final class ImageDiff {
                 .forEach(key -> writes.add(new Write.RemoveService(key)));
         removed(installed.routes(), image.routes())
                 .sorted(ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks))
-                .forEach(match -> writes.add(removal(match)));
+                .forEach(match -> writes.add(new Write.RemoveRoute(match)));
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
@@ -158,20 +158,6 @@ public final class ImageDiff {
             return first.source().address().compareTo(second.source().address());
         }
         return ((Image.SniKey) one).name().compareTo(((Image.SniKey) other).name());
-    }
-
-    private static Write put(Image.Match match, Image.Route route) {
-        return switch (match) {
-            case Image.RouteKey key -> new Write.PutRoute(key, route);
-            case Image.SniKey key -> new Write.PutSniRoute(key, route);
-        };
-    }
-
-    private static Write removal(Image.Match match) {
-        return switch (match) {
-            case Image.RouteKey key -> new Write.RemoveRoute(key);
-            case Image.SniKey key -> new Write.RemoveSniRoute(key);
-        };
     }
 
     private void emptyGroups(Predicate<GroupKey> which) {

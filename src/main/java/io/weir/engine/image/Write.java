@@ -19,13 +19,9 @@ public sealed interface Write {
 
     record RemoveService(Image.ServiceKey key) implements Write {}
 
-    record PutRoute(Image.RouteKey key, Image.Route route) implements Write {}
+    record PutRoute(Image.Match key, Image.Route route) implements Write {}
 
-    record RemoveRoute(Image.RouteKey key) implements Write {}
-
-    record PutSniRoute(Image.SniKey key, Image.Route route) implements Write {}
-
-    record RemoveSniRoute(Image.SniKey key) implements Write {}
+    record RemoveRoute(Image.Match key) implements Write {}
 
     /** Records how a TCP or UDP port is used, as PORT_* bits (see bpf/abi/service.h). An unused port has no bits. */
     record PutPort(int port, int bits) implements Write {}

@@ -38,7 +38,7 @@ class SniRouteRoutesTest {
         JsonNode changed = Rig.json(rig.put(location + "/targets", "{\"ip\": \"10.0.0.8\", \"port\": 443}"));
         assertThat(changed.at("/config/session-persistence").asBoolean()).isTrue();
         assertThat(changed.at("/targets/0/address").asText()).isEqualTo("10.0.0.8:443");
-        assertThat(rig.dataplane.writes).noneMatch(Write.RemoveSniRoute.class::isInstance);
+        assertThat(rig.dataplane.writes).noneMatch(Write.RemoveRoute.class::isInstance);
 
         assertThat(rig.delete(ROUTES + "/%2A.B%C3%9CCHER.example.").statusCode())
                 .isEqualTo(200);

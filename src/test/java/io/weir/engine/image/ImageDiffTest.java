@@ -100,8 +100,6 @@ class ImageDiffTest {
             case Write.RemoveService remove -> remove.key();
             case Write.PutRoute put -> put.key();
             case Write.RemoveRoute remove -> remove.key();
-            case Write.PutSniRoute put -> put.key();
-            case Write.RemoveSniRoute remove -> remove.key();
             default -> throw new AssertionError("unexpected write: " + write);
         };
     }

@@ -148,14 +148,10 @@ class ClusterUpdateTest {
     @Test
     void disabling_state_sharing_discards_target_state_from_peers_but_keeps_local_state() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
-        rig.tell(new ClusterUpdate(
-                SELF,
+        rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
                 Map.of(TARGET, new SharedFact.Circuit(1, true, true, "opened", at(1, PEER))),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Optional.empty()));
+                Map.of()));
         rig.tell(ClusterUpdate.without(SELF, Set.of(Kind.HEALTH, Kind.CIRCUIT)));
         assertThat(rig.engine.snapshot().conditions().health()).isEmpty();
         assertThat(rig.engine.snapshot().conditions().circuits()).isEmpty();
@@ -179,14 +175,7 @@ class ClusterUpdateTest {
     void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
         rig.engine.report(drain(at(1, PEER), Optional.empty()));
         rig.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
-        rig.tell(new ClusterUpdate(
-                SELF,
-                Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                Optional.empty()));
+        rig.tell(health(false, "timeout", at(1, PEER)));
         assertThat(rig.engine.snapshot().conditions().drain(TARGET)).isEmpty();
         assertThat(rig.engine.snapshot().conditions().health()).containsKey(TARGET);
 
@@ -305,16 +294,16 @@ class ClusterUpdateTest {
             Map<ProxyTarget, SharedFact.Health> health,
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains) {
-        return new ClusterUpdate(SELF, health, circuits, drains, Map.of(), Map.of(), Optional.empty());
+        return new ClusterUpdate(
+                SELF, health, circuits, drains, Map.of(), Map.of(), Map.of(), Optional.empty(), Set.of(), NodeId::name);
     }
 
     private static ClusterUpdate counts(HybridTime drain, Map<NodeId, Long> connections) {
-        Map<ProxyTarget, PeersCounted> counts = Map.of(TARGET, new PeersCounted(drain, connections));
-        return new ClusterUpdate(SELF, Map.of(), Map.of(), Map.of(), counts, Map.of(), Optional.empty());
+        return ClusterUpdate.ofCounts(SELF, TARGET, new PeersCounted(drain, connections));
     }
 
     private static ClusterUpdate draining(Set<NodeId> peers) {
-        return new ClusterUpdate(SELF, Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(peers));
+        return ClusterUpdate.ofDraining(SELF, peers);
     }
 
     private Snapshot.TargetStatus status() {

@@ -221,7 +221,10 @@ class DiscoveredTargetsTest {
                     Map.of(),
                     Map.of(),
                     Map.of(),
-                    Optional.empty()));
+                    Map.of(),
+                    Optional.empty(),
+                    Set.of(),
+                    NodeId::name));
             checked(Status.HEALTHY, 1);
 
             assertThat(notices.next(Duration.ZERO))

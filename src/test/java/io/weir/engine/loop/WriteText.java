@@ -29,16 +29,9 @@ final class WriteText {
                 "service " + service(put.key()) + " = proxy " + put.service().proxy() + " group "
                         + put.service().group() + flags(put.service());
             case Write.RemoveService remove -> "service " + service(remove.key()) + " removed";
-            case Write.PutRoute put ->
-                "route proxy " + put.key().proxy() + " " + put.key().source() + " = group "
-                        + put.route().group() + (put.route().persistent() ? " PERSISTENT" : "");
-            case Write.RemoveRoute remove ->
-                "route proxy " + remove.key().proxy() + " " + remove.key().source() + " removed";
-            case Write.PutSniRoute put ->
-                "name proxy " + put.key().proxy() + " " + put.key().name() + " = group "
-                        + put.route().group() + (put.route().persistent() ? " PERSISTENT" : "");
-            case Write.RemoveSniRoute remove ->
-                "name proxy " + remove.key().proxy() + " " + remove.key().name() + " removed";
+            case Write.PutRoute(var key, var route) ->
+                match(key) + " = group " + route.group() + (route.persistent() ? " PERSISTENT" : "");
+            case Write.RemoveRoute remove -> match(remove.key()) + " removed";
             case Write.PutPort put -> "port " + put.port() + " = " + ports(put.bits());
             case Write.PutParameters put ->
                 "settings = idle " + put.parameters().timeouts().established().toSeconds() + " s"
@@ -84,6 +77,13 @@ final class WriteText {
                 + slots.staying().stream()
                         .map(target -> ", " + target + " keeps its datagrams")
                         .collect(Collectors.joining());
+    }
+
+    private static String match(Image.Match match) {
+        return switch (match) {
+            case Image.RouteKey key -> "route proxy " + key.proxy() + " " + key.source();
+            case Image.SniKey key -> "name proxy " + key.proxy() + " " + key.name();
+        };
     }
 
     private static String service(Image.ServiceKey key) {
