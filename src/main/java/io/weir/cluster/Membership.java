@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,12 +79,8 @@ public final class Membership implements AutoCloseable {
         this.flows = new FlowLinks(links);
         this.changes = new MembershipChanges(roster, this, links, flows);
         AllowlistCodec codec = new AllowlistCodec(changes::seen);
-        this.transport = new LinkTransport(
-                address,
-                links,
-                codec,
-                there -> aliases.resolve(there, System.nanoTime()),
-                this::maintainAndFindMissingPeers);
+        UnaryOperator<PeerAddress> resolver = there -> aliases.resolve(there, System.nanoTime());
+        this.transport = new LinkTransport(address, links, codec, resolver, this::maintainAndFindMissingPeers);
         this.swim = new Swim(
                 Swim.config(self, boot, seeds, settings.gossip(), settings.detection(), transport, codec),
                 settings.gossip(),

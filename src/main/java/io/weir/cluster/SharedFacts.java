@@ -61,14 +61,10 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     private List<ProxyStatus> configuredProxies = List.of();
 
     public SharedFacts(NodeId self, Cluster settings) {
+        var listener = new EngineFactListener(self, this::nameOf, update -> engine.accept(update), () -> checks);
+        Duration interval = settings.gossip().pushPull();
         this.exchange = new FactExchange(
-                self,
-                settings.sync(),
-                settings.gossip().pushPull(),
-                new MembershipNetwork(),
-                new EngineFactListener(self, this::nameOf, update -> engine.accept(update), () -> checks),
-                new Random(),
-                readClock());
+                self, settings.sync(), interval, new MembershipNetwork(), listener, new Random(), readClock());
     }
 
     private final class MembershipNetwork implements FactNetwork {

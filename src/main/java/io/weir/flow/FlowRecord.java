@@ -76,18 +76,10 @@ public record FlowRecord(
     }
 
     FlowRecord olderBy(long moreAgeMillis, long moreIdleMillis) {
+        long age = ageMillis + moreAgeMillis;
+        long idle = idleMillis + moreIdleMillis;
         return new FlowRecord(
-                protocol,
-                client,
-                vip,
-                target,
-                proxy,
-                ageMillis + moreAgeMillis,
-                idleMillis + moreIdleMillis,
-                splice,
-                source,
-                directReturn,
-                closeFlags);
+                protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, closeFlags);
     }
 
     public boolean crossesFamilies() {

@@ -27,12 +27,10 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
 
     Trial plus(Sample sample, int wanted, long now) {
         Sample all = seen.plus(sample);
-        return new Trial(
-                since,
-                firstShare,
-                all,
-                filledAt.isEmpty() && all.started() >= wanted ? OptionalLong.of(now) : filledAt,
-                passedAt.isEmpty() && all.concluded() - all.errors() >= wanted ? OptionalLong.of(now) : passedAt);
+        long succeeded = all.concluded() - all.errors();
+        OptionalLong filled = filledAt.isEmpty() && all.started() >= wanted ? OptionalLong.of(now) : filledAt;
+        OptionalLong passed = passedAt.isEmpty() && succeeded >= wanted ? OptionalLong.of(now) : passedAt;
+        return new Trial(since, firstShare, all, filled, passed);
     }
 
     boolean isOutstanding() {

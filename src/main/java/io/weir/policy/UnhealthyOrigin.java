@@ -30,11 +30,11 @@ public enum UnhealthyOrigin {
     }
 
     private List<Candidate> readmit(List<Candidate> candidates, List<UnhealthyOrigin> doubts) {
-        return !doubts.contains(this) || candidates.stream().anyMatch(Candidate::isSound)
-                ? candidates
-                : IntStream.range(0, candidates.size())
-                        .mapToObj(i ->
-                                doubts.get(i) == this ? candidates.get(i).without(Cause.UNHEALTHY) : candidates.get(i))
-                        .toList();
+        if (!doubts.contains(this) || candidates.stream().anyMatch(Candidate::isSound)) {
+            return candidates;
+        }
+        return IntStream.range(0, candidates.size())
+                .mapToObj(i -> doubts.get(i) == this ? candidates.get(i).without(Cause.UNHEALTHY) : candidates.get(i))
+                .toList();
     }
 }

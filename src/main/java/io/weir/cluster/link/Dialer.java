@@ -15,6 +15,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -25,11 +26,8 @@ record Dialer(IpAddress bind, LinkContext context) {
     static final int BUFFER_BYTES = 16 << 10;
 
     String nameOf(DialTarget destination) {
-        return destination
-                        .node()
-                        .map(id -> context.handler().nameOf(id) + " at ")
-                        .orElse("")
-                + destination.address();
+        Optional<String> name = destination.node().map(context.handler()::nameOf);
+        return name.map(known -> known + " at ").orElse("") + destination.address();
     }
 
     /** @param onAccepted called when the TCP connection is established, before the handshake */

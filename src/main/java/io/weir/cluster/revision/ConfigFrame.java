@@ -123,14 +123,11 @@ public sealed interface ConfigFrame {
 
     private static @Nullable ConfigFrame of(List<String> texts) {
         return switch (texts.get(0)) {
-            case "status" ->
-                new Status(
-                        Set.copyOf(words(texts.get(1))),
-                        texts.get(2),
-                        texts.get(3),
-                        texts.get(4),
-                        texts.get(5),
-                        Boolean.parseBoolean(texts.get(6)));
+            case "status" -> {
+                Set<String> held = Set.copyOf(words(texts.get(1)));
+                boolean isOut = Boolean.parseBoolean(texts.get(6));
+                yield new Status(held, texts.get(2), texts.get(3), texts.get(4), texts.get(5), isOut);
+            }
             case "check" -> new Check(Revision.parse(texts.get(1)), Boolean.parseBoolean(texts.get(2)));
             case "verdict" ->
                 new Verdict(texts.get(1), texts.get(2), parsePairs(texts.get(3), Long::valueOf, Long::sum));

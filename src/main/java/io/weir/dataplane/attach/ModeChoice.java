@@ -132,10 +132,9 @@ public final class ModeChoice {
     }
 
     static DataplaneException cannotRun(NetworkLink link, XdpMode mode, String reason, KernelException cause) {
-        return new DataplaneException(
+        String message =
                 "interface " + link.name() + " cannot run " + mode.name().toLowerCase(Locale.ROOT) + " XDP: " + reason
-                        + "; set :xdp-mode :auto, which falls back to TC",
-                cause.errno(),
-                cause);
+                        + "; set :xdp-mode :auto, which falls back to TC";
+        return new DataplaneException(message, cause.errno(), cause);
     }
 }

@@ -102,16 +102,14 @@ public final class FlowEvents implements EventSource {
     private RawEvent.End end(MemorySegment record, int flags) {
         // The idle time can be one jiffy too long. The connection would then appear to end before its last packet.
         long idle = Math.max(0, Event.IDLE.get(record) - 1);
-        return new RawEvent.End(
-                jiffies.duration(Event.DURATION.get(record)),
-                jiffies.duration(idle),
-                new Flow.Totals(
-                        Event.PACKETS.get(record, FlowAbi.DIRECTION_FORWARD),
-                        Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
-                        Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
-                        Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY)),
-                ending(flags),
-                (flags & FlowAbi.FLOW_DELETED) != 0);
+        Duration duration = jiffies.duration(Event.DURATION.get(record));
+        Flow.Totals totals = new Flow.Totals(
+                Event.PACKETS.get(record, FlowAbi.DIRECTION_FORWARD),
+                Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
+                Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
+                Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY));
+        boolean isDeleted = (flags & FlowAbi.FLOW_DELETED) != 0;
+        return new RawEvent.End(duration, jiffies.duration(idle), totals, ending(flags), isDeleted);
     }
 
     private static Ending ending(int flags) {

@@ -159,12 +159,9 @@ public final class FlowTable {
                     totals.isPresent() ? totals.get().of(stored) : Optional.empty(),
                     stored.splice(),
                     routes.isPresent() ? routes.get().of(stored) : Optional.empty());
-            return Optional.of(new TrackedFlow(
-                    flow,
-                    stored.proxy(),
-                    stored.getInt(FlowAbi.Flow.TARGET),
-                    state == FlowState.SILENT && !isOpen,
-                    stored.source(sources)));
+            int target = stored.getInt(FlowAbi.Flow.TARGET);
+            boolean isSilent = state == FlowState.SILENT && !isOpen;
+            return Optional.of(new TrackedFlow(flow, stored.proxy(), target, isSilent, stored.source(sources)));
         }
 
         @Override

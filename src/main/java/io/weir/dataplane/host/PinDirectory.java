@@ -56,11 +56,8 @@ public record PinDirectory(Path root) {
                 }
             }
         } catch (AccessDeniedException denied) {
-            throw new DataplaneException(
-                    "this user may not create " + denied.getMessage() + ": as root, create " + root
-                            + " and give it to this user (chown), or run weir as root",
-                    0,
-                    denied);
+            String advice = "as root, create " + root + " and give it to this user (chown), or run weir as root";
+            throw new DataplaneException("this user may not create " + denied.getMessage() + ": " + advice, 0, denied);
         } catch (IOException failed) {
             throw new DataplaneException("cannot create the pin path " + root + ": " + failed.getMessage(), 0, failed);
         }
@@ -73,11 +70,8 @@ public record PinDirectory(Path root) {
     /** @throws DataplaneException if the pin path is not in a BPF file system, or belongs to another user */
     public void requireUsable() {
         if (!Pins.wouldLieInBpfFileSystem(root)) {
-            throw new DataplaneException(
-                    "the pin path " + root
-                            + " does not lie in a BPF file system: mount one (mount -t bpf bpf /sys/fs/bpf)"
-                            + " or set :pin-path",
-                    0);
+            String advice = "mount one (mount -t bpf bpf /sys/fs/bpf) or set :pin-path";
+            throw new DataplaneException("the pin path " + root + " does not lie in a BPF file system: " + advice, 0);
         }
         KernelErrors.io("cannot use the pin path", () -> OwnFiles.require(root));
     }

@@ -122,18 +122,16 @@ final class ServiceTable {
         boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
         List<IpAddress> sources =
                 hasSources ? sourceNumbers(value).mapToObj(addressOf).sorted().toList() : List.of();
-        return new Image.Service(
-                Service.PROXY.getInt(value),
-                Service.GROUP.getInt(value),
-                new ServiceOptions(
-                        flags(Service.FLAGS.getInt(value)),
-                        Duration.ofMillis(Service.HELLO_TIMEOUT_MS.getInt(value)),
-                        sources,
-                        vipNumbers(value).mapToObj(addressOf).toList(),
-                        Service.GUE_PORT.getInt(value),
-                        Service.RETRIES.getInt(value),
-                        AccessList.known(AccessLists.read(value, Service.ACCESS_LIST)),
-                        ProxyTable.read(Service.OPTIONS.slice(value, 0))));
+        ServiceOptions options = new ServiceOptions(
+                flags(Service.FLAGS.getInt(value)),
+                Duration.ofMillis(Service.HELLO_TIMEOUT_MS.getInt(value)),
+                sources,
+                vipNumbers(value).mapToObj(addressOf).toList(),
+                Service.GUE_PORT.getInt(value),
+                Service.RETRIES.getInt(value),
+                AccessList.known(AccessLists.read(value, Service.ACCESS_LIST)),
+                ProxyTable.read(Service.OPTIONS.slice(value, 0)));
+        return new Image.Service(Service.PROXY.getInt(value), Service.GROUP.getInt(value), options);
     }
 
     Set<Integer> proxies() {

@@ -125,14 +125,14 @@ final class TargetFold {
                     target -> Objects.requireNonNull(drains.get(target)).on(new Drain.Event.Undrain(), now));
             return state.withDrains(StateMaps.merged(drains, cancelled));
         } catch (RefusedException refused) {
-            throw targets.stream()
-                    .filter(target -> !state.conditions().forced().getOrDefault(target, true))
-                    .findFirst()
-                    .map(down -> new RefusedException(
-                            refused.reason(),
-                            refused.getMessage() + "; it is declared unhealthy: weir health " + down.proxy() + " "
-                                    + down.endpoint() + " --force auto"))
-                    .orElse(refused);
+            for (ProxyTarget target : targets) {
+                if (!state.conditions().forced().getOrDefault(target, true)) {
+                    String command = "weir health " + target.proxy() + " " + target.endpoint() + " --force auto";
+                    String message = refused.getMessage() + "; it is declared unhealthy: " + command;
+                    throw new RefusedException(refused.reason(), message);
+                }
+            }
+            throw refused;
         }
     }
 

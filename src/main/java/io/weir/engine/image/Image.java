@@ -109,12 +109,12 @@ public record Image(
 
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
-            return ports.isOnePort()
-                    ? List.of(new ServiceKey(address, interfaceIndex, ports.first(), 0, protocol))
-                    : ports.blocks().stream()
-                            .map(block ->
-                                    new ServiceKey(address, interfaceIndex, block.first(), portBits(block), protocol))
-                            .toList();
+            if (ports.isOnePort()) {
+                return List.of(new ServiceKey(address, interfaceIndex, ports.first(), 0, protocol));
+            }
+            return ports.blocks().stream()
+                    .map(block -> new ServiceKey(address, interfaceIndex, block.first(), portBits(block), protocol))
+                    .toList();
         }
 
         private static int portBits(PortRange block) {

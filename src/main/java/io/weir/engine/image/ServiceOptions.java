@@ -105,16 +105,13 @@ public record ServiceOptions(
             long established = seconds(proxy.option(ProxyOption.CONNECTION_TIMEOUT));
             long udp = seconds(proxy.option(ProxyOption.UDP_TIMEOUT));
             boolean resetsIdle = proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET;
-            return proxy.option(ProxyOption.STORED_PERSISTENCE)
-                    .map(stored -> new ProxyOptions(
-                            established,
-                            udp,
-                            stored.groupNumber(proxy.name()),
-                            stored.timeout().toSeconds(),
-                            stored.prefixV4(),
-                            stored.prefixV6(),
-                            resetsIdle))
-                    .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0, resetsIdle));
+            var stored = proxy.option(ProxyOption.STORED_PERSISTENCE).orElse(null);
+            if (stored == null) {
+                return new ProxyOptions(established, udp, 0, 0, 0, 0, resetsIdle);
+            }
+            int group = stored.groupNumber(proxy.name());
+            long timeout = stored.timeout().toSeconds();
+            return new ProxyOptions(established, udp, group, timeout, stored.prefixV4(), stored.prefixV6(), resetsIdle);
         }
 
         private static long seconds(Optional<Duration> timeout) {

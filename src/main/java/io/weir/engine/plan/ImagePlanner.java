@@ -89,13 +89,9 @@ public final class ImagePlanner {
         listenerPorts.mark(proxyParts.added.proxies(), proxyParts.claimed);
         listenerPorts.expire(state, installed.idleTargets(), now);
         listenerPorts.forget(goneTargets);
-        Ids ids = new Ids(
-                targets.done(),
-                tables.settled(),
-                groups.done(),
-                Collections.unmodifiableMap(proxies),
-                proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1,
-                listenerPorts.done());
+        int nextProxy = proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1;
+        Map<String, Integer> proxyIds = Collections.unmodifiableMap(proxies);
+        Ids ids = new Ids(targets.done(), tables.settled(), groups.done(), proxyIds, nextProxy, listenerPorts.done());
         return plan(ids, goneSlices, listenerPorts.changed);
     }
 

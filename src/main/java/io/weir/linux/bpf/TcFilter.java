@@ -6,11 +6,10 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.linux.Errno;
 import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
+import io.weir.linux.net.NetlinkBody;
 import io.weir.linux.net.NetlinkSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -79,13 +78,8 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     }
 
     private static IntStream priorities(int interfaceIndex, TcDirection direction) {
-        byte[] body = ByteBuffer.allocate(TC_MESSAGE)
-                .order(ByteOrder.nativeOrder())
-                .putInt(0)
-                .putInt(interfaceIndex)
-                .putInt(0)
-                .putInt(direction == TcDirection.INGRESS ? PARENT_INGRESS : PARENT_EGRESS)
-                .array();
+        int parent = direction == TcDirection.INGRESS ? PARENT_INGRESS : PARENT_EGRESS;
+        byte[] body = new NetlinkBody().numbers(0, interfaceIndex, 0, parent, 0).bytes();
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             return socket.list("filters", RTM_GETTFILTER, body).stream()
                     .mapToInt(message -> message.body().getInt(TC_MESSAGE - 4) >>> 16);

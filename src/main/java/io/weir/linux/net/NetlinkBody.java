@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** Builds the body of a netlink message: a fixed struct that depends on the message type, followed by attributes. */
-final class NetlinkBody {
+public final class NetlinkBody {
 
     private static final int ROOM = 1024;
     private static final int HEADER = 4;
@@ -14,7 +14,7 @@ final class NetlinkBody {
     private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
 
     /** Appends a struct as 4-byte words. The caller packs smaller fields into words in little-endian order. */
-    NetlinkBody numbers(int... values) {
+    public NetlinkBody numbers(int... values) {
         for (int value : values) {
             buffer.putInt(value);
         }
@@ -39,7 +39,7 @@ final class NetlinkBody {
         return this;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return Arrays.copyOf(buffer.array(), buffer.position());
     }
 }

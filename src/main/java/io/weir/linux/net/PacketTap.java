@@ -74,13 +74,9 @@ public final class PacketTap implements AutoCloseable {
         MemorySegment program = arena.allocate(SOCK_FPROG_BYTES, 8);
         program.set(JAVA_SHORT, 0, (short) code.length);
         program.set(ADDRESS, 8, arena.allocateFrom(JAVA_LONG, code));
+        String action = "filtering a packet socket";
         Libc.SETSOCKOPT.checkErrno(
-                "filtering a packet socket",
-                socket.number(),
-                Libc.SOL_SOCKET,
-                SO_ATTACH_FILTER,
-                program,
-                SOCK_FPROG_BYTES);
+                action, socket.number(), Libc.SOL_SOCKET, SO_ATTACH_FILTER, program, SOCK_FPROG_BYTES);
     }
 
     /** Encodes a struct sock_filter for a little-endian CPU. */
