@@ -23,36 +23,51 @@ final class OptionKeys {
         this.keys = keys;
     }
 
-    boolean flag(String name, String meaning, ProxyOption<Boolean> option) {
-        return optional(name, meaning, Kind.FLAG, option);
+    /** Like {@link Keys#key}. */
+    Declaration key(String name, String meaning) {
+        return new Declaration(name, meaning);
     }
 
-    <E extends Enum<E>> E oneOf(String name, String meaning, ProxyOption<E> option) {
-        return keys.skipIfMissing(name)
-                ? option.defaultValue()
-                : optional(name, meaning, Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
-    }
+    final class Declaration {
+        private final String name;
+        private final String meaning;
 
-    <T> T optional(String name, String meaning, Kind<T> kind, ProxyOption<T> option) {
-        T fallback = option.defaultValue();
-        if (keys.skipIfMissing(name)) {
-            return fallback;
+        private Declaration(String name, String meaning) {
+            this.name = name;
+            this.meaning = meaning;
         }
-        String otherwise = switch (kind.write(fallback)) {
-            case Keyword word -> "`:" + word.name() + "`";
-            case Boolean flag -> "`" + flag + "`";
-            case Object other -> other.toString();
-        };
-        return set(
-                option, keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
-    }
 
-    /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
-    <T> Optional<T> maybe(
-            String name, String meaning, Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
-        return keys.skipIfMissing(name)
-                ? Optional.empty()
-                : set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
+        boolean flag(ProxyOption<Boolean> option) {
+            return optional(Kind.FLAG, option);
+        }
+
+        <E extends Enum<E>> E oneOf(ProxyOption<E> option) {
+            return keys.skipIfMissing(name)
+                    ? option.defaultValue()
+                    : optional(Kind.oneOf(option.defaultValue().getDeclaringClass()), option);
+        }
+
+        <T> T optional(Kind<T> kind, ProxyOption<T> option) {
+            T fallback = option.defaultValue();
+            if (keys.skipIfMissing(name)) {
+                return fallback;
+            }
+            String otherwise = switch (kind.write(fallback)) {
+                case Keyword word -> "`:" + word.name() + "`";
+                case Boolean flag -> "`" + flag + "`";
+                case Object other -> other.toString();
+            };
+            return set(
+                    option,
+                    keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
+        }
+
+        /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
+        <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
+            return keys.skipIfMissing(name)
+                    ? Optional.empty()
+                    : set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
+        }
     }
 
     <T> T set(ProxyOption<T> option, T value) {

@@ -48,50 +48,28 @@ public final class PoolKeys {
     private PoolKeys() {}
 
     static void read(OptionKeys keys) {
-        keys.maybe("algorithm", "load-balancing algorithm", ALGORITHM, "from SETTINGS", ProxyOption.ALGORITHM);
-        keys.maybe(
-                "connection-timeout-sec",
-                "TCP idle timeout",
-                CommonKinds.TIMEOUT,
-                "from SETTINGS",
-                ProxyOption.CONNECTION_TIMEOUT);
-        keys.maybe(
-                "udp-timeout-sec", "UDP idle timeout", CommonKinds.TIMEOUT, "from SETTINGS", ProxyOption.UDP_TIMEOUT);
-        keys.optional(
-                "min-targets",
-                "minimum number of available primary targets; below it, Weir uses backup targets",
-                MIN_TARGETS,
-                ProxyOption.MIN_TARGETS);
-        keys.oneOf(
-                "use-backups", "use only the first available backup target, or all of them", ProxyOption.USE_BACKUPS);
-        keys.flag("failback", "switch back automatically when a primary target recovers", ProxyOption.FAILBACK);
-        keys.optional(
-                "retries",
-                "how many other targets to try after a refused or unanswered SYN",
-                RETRIES,
-                ProxyOption.RETRIES);
-        keys.oneOf("on-idle", "`:reset` closes TCP connections that exceed the idle timeout", ProxyOption.ON_IDLE);
-        keys.oneOf(
-                "on-unhealthy",
-                "keep or reset the TCP connections of a failed or removed target",
-                ProxyOption.ON_UNHEALTHY);
-        keys.maybe(
-                "allow",
-                "serve only these clients: `[\"10.0.0.0/8\"]` or `{:file PATH}`",
-                PrefixFiles.KIND,
-                "all",
-                ProxyOption.ALLOW);
-        keys.maybe(
-                "deny",
-                "block these clients; the longest matching prefix in `:allow` and `:deny` wins",
-                PrefixFiles.KIND,
-                "none",
-                ProxyOption.DENY);
-        keys.maybe(
-                "notify",
-                "name of the `:commands` entry to run when a target's health changes",
-                CommonKinds.NAME,
-                "none",
-                ProxyOption.NOTIFY);
+        keys.key("algorithm", "load-balancing algorithm").maybe(ALGORITHM, "from SETTINGS", ProxyOption.ALGORITHM);
+        keys.key("connection-timeout-sec", "TCP idle timeout")
+                .maybe(CommonKinds.TIMEOUT, "from SETTINGS", ProxyOption.CONNECTION_TIMEOUT);
+        keys.key("udp-timeout-sec", "UDP idle timeout")
+                .maybe(CommonKinds.TIMEOUT, "from SETTINGS", ProxyOption.UDP_TIMEOUT);
+        keys.key("min-targets", "minimum number of available primary targets; below it, Weir uses backup targets")
+                .optional(MIN_TARGETS, ProxyOption.MIN_TARGETS);
+        keys.key("use-backups", "use only the first available backup target, or all of them")
+                .oneOf(ProxyOption.USE_BACKUPS);
+        keys.key("failback", "switch back automatically when a primary target recovers")
+                .flag(ProxyOption.FAILBACK);
+        keys.key("retries", "how many other targets to try after a refused or unanswered SYN")
+                .optional(RETRIES, ProxyOption.RETRIES);
+        keys.key("on-idle", "`:reset` closes TCP connections that exceed the idle timeout")
+                .oneOf(ProxyOption.ON_IDLE);
+        keys.key("on-unhealthy", "keep or reset the TCP connections of a failed or removed target")
+                .oneOf(ProxyOption.ON_UNHEALTHY);
+        keys.key("allow", "serve only these clients: `[\"10.0.0.0/8\"]` or `{:file PATH}`")
+                .maybe(PrefixFiles.KIND, "all", ProxyOption.ALLOW);
+        keys.key("deny", "block these clients; the longest matching prefix in `:allow` and `:deny` wins")
+                .maybe(PrefixFiles.KIND, "none", ProxyOption.DENY);
+        keys.key("notify", "name of the `:commands` entry to run when a target's health changes")
+                .maybe(CommonKinds.NAME, "none", ProxyOption.NOTIFY);
     }
 }

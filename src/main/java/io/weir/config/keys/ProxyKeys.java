@@ -84,13 +84,13 @@ public final class ProxyKeys {
         Optional<Listen> listen =
                 keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
-        options.flag("local-clients", "also serve clients that run on this host", ProxyOption.LOCAL_CLIENTS);
-        Optional<HealthCheck> check = options.maybe(
-                "health-check",
-                "a HEALTH-CHECK map, which turns on checks for this proxy",
-                HealthCheckKeys.STRUCTURE.over(healthDefaults),
-                "no checks, unless `:health-check-enabled` is set",
-                ProxyOption.HEALTH_CHECK);
+        options.key("local-clients", "also serve clients that run on this host").flag(ProxyOption.LOCAL_CLIENTS);
+        Optional<HealthCheck> check = options.key(
+                        "health-check", "a HEALTH-CHECK map, which turns on checks for this proxy")
+                .maybe(
+                        HealthCheckKeys.STRUCTURE.over(healthDefaults),
+                        "no checks, unless `:health-check-enabled` is set",
+                        ProxyOption.HEALTH_CHECK);
         Targets kinds = targets(listen, check);
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
@@ -100,16 +100,12 @@ public final class ProxyKeys {
                 .omitDefault(kinds.sourceRoutes, List.of(), "none", Proxy::sourceRoutes);
         List<SniRoute> byName = keys.key("sni-routes", "vector of SNI-ROUTE")
                 .omitDefault(kinds.sniRoutes, List.of(), "none", Proxy::sniRoutes);
-        options.maybe(
-                "hello-timeout-ms",
-                "how long SNI routing waits for the TLS ClientHello",
-                HELLO_TIMEOUT,
-                "3000",
-                ProxyOption.HELLO_TIMEOUT);
-        options.oneOf(
-                "when-no-name",
-                "how to treat a client that sends no readable TLS ClientHello. `:default` uses the default target, and `:reject` resets the client",
-                ProxyOption.WHEN_NO_NAME);
+        options.key("hello-timeout-ms", "how long SNI routing waits for the TLS ClientHello")
+                .maybe(HELLO_TIMEOUT, "3000", ProxyOption.HELLO_TIMEOUT);
+        options.key(
+                        "when-no-name",
+                        "how to treat a client that sends no readable TLS ClientHello. `:default` uses the default target, and `:reject` resets the client")
+                .oneOf(ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
                         "session-persistence", "keep each client on one target: `true` or a PERSISTENCE map")
                 .optional(Persistence.KIND, Persistence.NONE, Persistence::of);
@@ -138,42 +134,28 @@ public final class ProxyKeys {
     }
 
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
-        Mode mode = options.oneOf(
-                "mode", "forwarding mode: destination NAT, full NAT or direct server return", ProxyOption.MODE);
-        options.flag(
-                "hairpin",
-                "in `:nat` mode, apply source NAT to clients in the target's subnet, so that replies pass through Weir",
-                ProxyOption.HAIRPIN);
-        Optional<Boolean> crossFamily = options.maybe(
-                "cross-family",
-                "translate between IPv4 and IPv6 in `:full-nat` mode",
-                Kind.FLAG,
-                "automatic",
-                ProxyOption.CROSS_FAMILY);
+        Mode mode = options.key("mode", "forwarding mode: destination NAT, full NAT or direct server return")
+                .oneOf(ProxyOption.MODE);
+        options.key(
+                        "hairpin",
+                        "in `:nat` mode, apply source NAT to clients in the target's subnet, so that replies pass through Weir")
+                .flag(ProxyOption.HAIRPIN);
+        Optional<Boolean> crossFamily = options.key(
+                        "cross-family", "translate between IPv4 and IPv6 in `:full-nat` mode")
+                .maybe(Kind.FLAG, "automatic", ProxyOption.CROSS_FAMILY);
         if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
             keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");
         }
-        options.maybe(
-                "source-addresses",
-                "source addresses for full NAT or tunnels, up to 16 per address family",
-                SOURCE_ADDRESSES,
-                "from SETTINGS",
-                ProxyOption.SOURCE_ADDRESSES);
-        Optional<ProxyProtocol> header = options.maybe(
-                "proxy-protocol",
-                "PROXY protocol version for TCP connections and health checks",
-                PROXY_PROTOCOL,
-                "none",
-                ProxyOption.PROXY_PROTOCOL);
-        options.oneOf(
-                "encapsulation",
-                "tunnel type in `:dsr` mode; `:none` forwards by MAC address",
-                ProxyOption.ENCAPSULATION);
-        options.optional("gue-port", "the targets' UDP port for `:gue`", Kind.PORT, ProxyOption.GUE_PORT);
-        options.oneOf(
-                "announce",
-                "announce the VIP over BGP always, or only while a target is healthy",
-                ProxyOption.ANNOUNCE);
+        options.key("source-addresses", "source addresses for full NAT or tunnels, up to 16 per address family")
+                .maybe(SOURCE_ADDRESSES, "from SETTINGS", ProxyOption.SOURCE_ADDRESSES);
+        Optional<ProxyProtocol> header = options.key(
+                        "proxy-protocol", "PROXY protocol version for TCP connections and health checks")
+                .maybe(PROXY_PROTOCOL, "none", ProxyOption.PROXY_PROTOCOL);
+        options.key("encapsulation", "tunnel type in `:dsr` mode; `:none` forwards by MAC address")
+                .oneOf(ProxyOption.ENCAPSULATION);
+        options.key("gue-port", "the targets' UDP port for `:gue`").optional(Kind.PORT, ProxyOption.GUE_PORT);
+        options.key("announce", "announce the VIP over BGP always, or only while a target is healthy")
+                .oneOf(ProxyOption.ANNOUNCE);
         if (header.isPresent() && lacks(listen, Protocol.TCP)) {
             keys.refuse(
                     "proxy-protocol", "this proxy does not listen on TCP, and datagrams get no header: leave it out");
@@ -182,7 +164,7 @@ public final class ProxyKeys {
 
     private static void perDatagram(
             Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
-        if (!options.flag("per-datagram", "balance each UDP datagram separately", ProxyOption.PER_DATAGRAM)) {
+        if (!options.key("per-datagram", "balance each UDP datagram separately").flag(ProxyOption.PER_DATAGRAM)) {
             return;
         }
         if (lacks(listen, Protocol.UDP)) {
