@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Extracts the pin path and admin API settings from an invalid file, so the CLI can still reach the running node. */
 public final class DamagedFile {
@@ -38,11 +39,9 @@ public final class DamagedFile {
     }
 
     static NodeLocation location(String text) {
-        List<String> tokens = withoutDiscarded(TOKEN.matcher(text)
-                .results()
-                .map(MatchResult::group)
-                .filter(token -> !token.startsWith(";"))
-                .toList());
+        Stream<String> all = TOKEN.matcher(text).results().map(MatchResult::group);
+        List<String> tokens =
+                withoutDiscarded(all.filter(token -> !token.startsWith(";")).toList());
         List<String> section = valueAfter(tokens, tokens.indexOf(":admin-api"));
         boolean isOn = !section.isEmpty() && !entry(section, ":enabled").equals(":enabled false");
         String admin = ":enabled " + isOn;

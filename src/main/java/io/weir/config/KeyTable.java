@@ -68,10 +68,9 @@ public final class KeyTable {
 
     private static <T> String missing(Key<?, T> key) {
         String otherwise = key.isRequired() ? "required" : key.otherwise();
+        boolean hasTable = key.kind() instanceof Structure;
         String text = key.fallback()
-                .map(value -> key.kind() instanceof Structure
-                        ? "see its table"
-                        : code(key.kind().write(value)))
+                .map(value -> hasTable ? "see its table" : code(key.kind().write(value)))
                 .orElse(otherwise);
         Map<String, Object> schema = key.kind().schema();
         String range = schema.get("enum") instanceof List<?> words ? alternatives(text, words) : range(schema);

@@ -149,11 +149,8 @@ final class TextPatch {
     void cut(Span map, int key) {
         int previous = key == 0 ? map.start() + 1 : map.items().get(key - 1).end();
         String gap = text.substring(previous, map.items().get(key).start());
-        String trailingComment = gap.lines()
-                .findFirst()
-                .filter(line -> key > 0 && line.contains(";"))
-                .map(line -> line + "\n")
-                .orElse("");
+        String firstLine = gap.lines().findFirst().orElse("");
+        String trailingComment = key > 0 && firstLine.contains(";") ? firstLine + "\n" : "";
         int end = map.items().get(key + 1).end();
         boolean wouldJoin =
                 trailingComment.isEmpty() && !Character.isWhitespace(text.charAt(end)) && text.charAt(end) != '}';

@@ -21,11 +21,8 @@ final class Idna {
     private Idna() {}
 
     static String mapped(String name) {
-        String folded = IGNORED.matcher(name)
-                .replaceAll("")
-                .codePoints()
-                .mapToObj(Idna::mapped)
-                .collect(Collectors.joining());
+        String significant = IGNORED.matcher(name).replaceAll("");
+        String folded = significant.codePoints().mapToObj(Idna::mapped).collect(Collectors.joining());
         return Normalizer.normalize(folded, Form.NFC).replace('。', '.');
     }
 

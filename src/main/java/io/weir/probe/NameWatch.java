@@ -7,6 +7,7 @@ import io.weir.probe.NameResolver.Answer;
 import io.weir.probe.NameResolver.Result;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
@@ -215,16 +216,13 @@ public final class NameWatch implements AutoCloseable {
         }
         NamedAddresses v4 = after(entry.v4, answer.v4(), answer.isWhole());
         NamedAddresses v6 = after(entry.v6, answer.v6(), answer.isWhole());
-        NameStatus next = new NameStatus(
-                before.host(),
-                Stream.concat(v4.used().stream(), v6.used().stream())
-                        .limit(DnsCacheFile.MAX_ADDRESSES)
-                        .toList(),
-                Optional.of(time.instant()),
-                0,
-                Optional.empty(),
-                answer.refused(),
-                Stream.concat(v4.former().stream(), v6.former().stream()).toList());
+        List<IpAddress> used = Stream.concat(v4.used().stream(), v6.used().stream())
+                .limit(DnsCacheFile.MAX_ADDRESSES)
+                .toList();
+        List<IpAddress> former =
+                Stream.concat(v4.former().stream(), v6.former().stream()).toList();
+        Optional<Instant> now = Optional.of(time.instant());
+        NameStatus next = new NameStatus(before.host(), used, now, 0, Optional.empty(), answer.refused(), former);
         long more = heapUse(next) - heapUse(before);
         if (more > 0 && heapUsed + more > room.bytes()) {
             String error = room.shortage(heapUsed + more);

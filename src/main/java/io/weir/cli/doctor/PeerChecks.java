@@ -33,10 +33,10 @@ public final class PeerChecks {
     }
 
     public List<Finding> peers() {
+        PeerAddress own = new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort());
         return cluster.seeds().stream()
                 .map(PeerAddress::of)
-                .filter(seed ->
-                        !seed.equals(new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort())))
+                .filter(seed -> !seed.equals(own))
                 .map(this::peer)
                 .toList();
     }

@@ -136,10 +136,8 @@ public final class ServiceChecks {
     }
 
     private String property(String service, String name) {
+        String[] command = {"systemctl", "show", "--value", "--property", name, service + ".service"};
         return properties.computeIfAbsent(
-                service + " " + name,
-                _ -> commands.run("systemctl", "show", "--value", "--property", name, service + ".service")
-                        .orElse("")
-                        .strip());
+                service + " " + name, _ -> commands.run(command).orElse("").strip());
     }
 }

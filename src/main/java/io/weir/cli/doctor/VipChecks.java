@@ -268,11 +268,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                     ? Optional.empty()
                     : Optional.of(problem("this host lacks " + address + state + ": systemctl restart keepalived"));
         }
+        String conflict = "this host has " + address + state + ", so two hosts answer for it: ip address del ";
         return held(address)
-                .map(held ->
-                        problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
-                                + held.text()
-                                + ", and remove it from the network configuration"));
+                .map(held -> problem(conflict + held.text() + ", and remove it from the network configuration"));
     }
 
     private Map<IpAddress, Proxy> vips() {

@@ -83,12 +83,9 @@ public final class LocalServices implements CommandServices {
 
     private Configuration configuration(ConfigFile read, List<String> moreWarnings) {
         warmUp.await();
+        var warnings = Stream.concat(read.warnings().stream(), moreWarnings.stream());
         return new Configuration(
-                read.desired(),
-                refusals(read),
-                Stream.concat(read.warnings().stream(), moreWarnings.stream()).toList(),
-                read.notes(),
-                () -> unusableFiles(read));
+                read.desired(), refusals(read), warnings.toList(), read.notes(), () -> unusableFiles(read));
     }
 
     @Override

@@ -180,11 +180,8 @@ public final class SetupQuestions {
         while (true) {
             out.flush();
             String answer = services.askUnlessEnded(prompt).orElseThrow(() -> unanswered(question));
-            List<String> words = answer.isBlank()
-                    ? before
-                    : Stream.of(answer.split("[\\s,]+"))
-                            .filter(word -> !word.isEmpty())
-                            .toList();
+            Stream<String> typed = Stream.of(answer.split("[\\s,]+")).filter(word -> !word.isEmpty());
+            List<String> words = answer.isBlank() ? before : typed.toList();
             Optional<String> error = words.isEmpty() && part != Part.INTERFACE
                     ? Optional.of("a value is required; Ctrl-D quits without changes")
                     : error(part, words);

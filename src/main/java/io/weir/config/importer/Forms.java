@@ -22,13 +22,9 @@ final class Forms {
     private Forms() {}
 
     static String string(String text) {
-        return '"'
-                + printable(text.replace("\\", "\\\\")
-                        .replace("\"", "\\\"")
-                        .replace("\r", "\\r")
-                        .replace("\n", "\\n")
-                        .replace("\t", "\\t"))
-                + '"';
+        String escaped = text.replace("\\", "\\\\").replace("\"", "\\\"");
+        String oneLine = escaped.replace("\r", "\\r").replace("\n", "\\n").replace("\t", "\\t");
+        return '"' + printable(oneLine) + '"';
     }
 
     /** Formats a health check payload as a string if it is printable, otherwise as hex. Each input char is one byte. */

@@ -119,10 +119,9 @@ final class InputFiles {
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));
         for (Path part : pattern) {
             String name = part.toString();
+            boolean isGlob = name.matches(".*[*?\\[{].*");
             found = found.stream()
-                    .flatMap(directory -> name.matches(".*[*?\\[{].*")
-                            ? entries(directory, name, naming)
-                            : Stream.of(directory.resolve(name)))
+                    .flatMap(parent -> isGlob ? entries(parent, name, naming) : Stream.of(parent.resolve(name)))
                     .limit(MAX_FILES)
                     .toList();
         }

@@ -152,11 +152,10 @@ final class KeepalivedPool {
     /** Converts laddr_group_name, which lists the full NAT source addresses in keepalived forks such as DPVS. */
     private void sources(Directive line) {
         Directive group = groups.get("local_address_group " + line.word(1));
-        List<IpAddress> addresses = group == null
-                ? List.of()
-                : group.block.stream()
-                        .flatMap(entry -> KeepalivedVirtualServers.addresses(entry, entry.keyword()).stream())
-                        .toList();
+        List<Directive> entries = group == null ? List.of() : group.block;
+        List<IpAddress> addresses = entries.stream()
+                .flatMap(entry -> KeepalivedVirtualServers.addresses(entry, entry.keyword()).stream())
+                .toList();
         if (addresses.isEmpty() || addresses.size() > ProxyOption.SOURCES_OF_FAMILY) {
             line.differs(
                     "its group is not in the file or has more than 16 addresses, so Weir chooses the source address; list up to 16 as :source-addresses");
@@ -264,10 +263,8 @@ final class KeepalivedPool {
     /** keepalived's quorum is a minimum total weight of healthy servers, whereas :min-targets counts servers. */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
-                .mapToInt(real -> real.all("weight")
-                        .findFirst()
-                        .map(weight -> (int) check.number(weight, 1))
-                        .orElse(1))
+                .map(real -> real.all("weight").findFirst())
+                .mapToInt(weight -> weight.isPresent() ? (int) check.number(weight.get(), 1) : 1)
                 .filter(weight -> weight > 0)
                 .min()
                 .orElse(1);

@@ -89,13 +89,11 @@ public final class SettingsKeys {
 
     private static Guards guards(Keys<Guards> keys) {
         Kind<HashSeed> seed = Kind.secret("a hash-seed", HashSeed.SHORTEST).as(HashSeed::new, HashSeed::text);
+        String meaning = "secret that stops clients from predicting their target; use the same value on all nodes";
         return new Guards(
                 keys.key("protect-targets", "drop packets that clients send directly to targets")
                         .flag(Guards::protectTargets),
-                keys.key(
-                                "hash-seed",
-                                "secret that stops clients from predicting their target; use the same value on all nodes")
-                        .maybe(seed, "none", Guards::hashSeed));
+                keys.key("hash-seed", meaning).maybe(seed, "none", Guards::hashSeed));
     }
 
     private static Timeouts timeouts(Keys<Timeouts> keys) {

@@ -207,15 +207,13 @@ final class InterfacePlacement {
     }
 
     private String clientInterface(IpAddress vip) {
+        String error = "no interface has a network with the VIP " + vip
+                + ": name the one where clients come in with --interface";
         return network.subnetOf(vip)
                 .or(() -> network.find(vip))
                 .map(Held::interfaceName)
                 .or(() -> network.interfaceTo(vip))
-                .orElseThrow(() -> new SetupException(
-                        "no interface has a network with the VIP " + vip
-                                + ": name the one where clients come in with --interface",
-                        Part.VIPS,
-                        Part.INTERFACE));
+                .orElseThrow(() -> new SetupException(error, Part.VIPS, Part.INTERFACE));
     }
 
     private IpAddress ownAddress(IpAddress peer) {
@@ -223,11 +221,9 @@ final class InterfacePlacement {
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
-        return towards(peer)
-                .orElseThrow(() -> new SetupException(
-                        "this host has no address of its own towards its peer " + peer
-                                + ": give its interface one, beside the VIPs",
-                        Part.PEER));
+        String error = "this host has no address of its own towards its peer " + peer
+                + ": give its interface one, beside the VIPs";
+        return towards(peer).orElseThrow(() -> new SetupException(error, Part.PEER));
     }
 
     private Optional<IpAddress> towards(IpAddress other) {
@@ -247,21 +243,18 @@ final class InterfacePlacement {
 
     private Held placeGateway(IpAddress gateway) {
         if (gateway.isLinkLocal()) {
+            String error = "the gateway " + gateway
+                    + " is link-local, and no backend of its family specifies an interface: name one with --target";
             return request.targets(gateway.family())
                     .flatMap(target -> network.interfaceTo(target).stream())
                     .findFirst()
                     .map(name -> new Held(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
-                    .orElseThrow(() -> new SetupException(
-                            "the gateway " + gateway
-                                    + " is link-local, and no backend of its family specifies an interface: name one with --target",
-                            Part.GATEWAYS,
-                            Part.TARGETS));
+                    .orElseThrow(() -> new SetupException(error, Part.GATEWAYS, Part.TARGETS));
         }
+        String error =
+                "the gateway " + gateway + " is not in any network of this host: it must be in the backends' network";
         return network.subnetOf(gateway)
                 .map(subnet -> new Held(subnet.interfaceName(), gateway, subnet.network()))
-                .orElseThrow(() -> new SetupException(
-                        "the gateway " + gateway
-                                + " is not in any network of this host: it must be in the backends' network",
-                        Part.GATEWAYS));
+                .orElseThrow(() -> new SetupException(error, Part.GATEWAYS));
     }
 }

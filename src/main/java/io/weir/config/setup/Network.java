@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The interfaces, addresses and routes of a host. */
 public interface Network {
@@ -68,14 +69,11 @@ public interface Network {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !floating.contains(held.address()))
                 .toList();
-        return fixed.stream()
-                .filter(held -> held.isNeighbour(other))
-                .findFirst()
-                .or(() -> fixed.stream()
-                        .filter(held -> held.address().family() == other.family()
-                                && interfaceTo(other).equals(Optional.of(held.interfaceName())))
-                        .findFirst())
-                .map(Held::address);
+        Stream<Held> onLink = fixed.stream().filter(held -> held.isNeighbour(other));
+        Stream<Held> onRoute = fixed.stream()
+                .filter(held -> held.address().family() == other.family())
+                .filter(held -> interfaceTo(other).equals(Optional.of(held.interfaceName())));
+        return onLink.findFirst().or(onRoute::findFirst).map(Held::address);
     }
 
     record Held(String interfaceName, IpAddress address, Cidr network) {

@@ -113,37 +113,29 @@ record RequestConflicts(SetupRequest request) {
 
     private void requireTarget(IpAddress vip) {
         if (request.targets(request.backendFamily(vip)).findAny().isEmpty()) {
-            throw new SetupException(
-                    "clients of " + vip + " need a backend with an " + name(vip.family())
-                            + " address, and none is named; only --mode full-nat translates between IPv4 and IPv6",
-                    Part.TARGETS,
-                    Part.VIPS);
+            String error = "clients of " + vip + " need a backend with an " + name(vip.family())
+                    + " address, and none is named; only --mode full-nat translates between IPv4 and IPv6";
+            throw new SetupException(error, Part.TARGETS, Part.VIPS);
         }
     }
 
     /** Unicast VRRP requires at least one VIP in the same address family as the peer. */
     private void refuseUnicast() {
-        IpAddress peer = request.peer()
-                .orElseThrow(() -> new SetupException(
-                        "--unicast is for a pair: name the other load balancer with --peer, or leave it out",
-                        Part.PEER));
+        String noPeer = "--unicast is for a pair: name the other load balancer with --peer, or leave it out";
+        IpAddress peer = request.peer().orElseThrow(() -> new SetupException(noPeer, Part.PEER));
         if (request.vips().stream().noneMatch(vip -> vip.family() == peer.family())) {
-            throw new SetupException(
-                    "VRRP by unicast needs a VIP of the peer's family: name the peer's "
-                            + name(request.vips().getFirst().family()) + " address with --peer",
-                    Part.PEER,
-                    Part.VIPS);
+            String error = "VRRP by unicast needs a VIP of the peer's family: name the peer's "
+                    + name(request.vips().getFirst().family()) + " address with --peer";
+            throw new SetupException(error, Part.PEER, Part.VIPS);
         }
     }
 
     void requireVip(Endpoint target) {
         Family family = target.address().family();
         if (request.vips().stream().noneMatch(vip -> request.backendFamily(vip) == family)) {
-            throw new SetupException(
-                    "no client would reach the backend " + target.scopedAddress() + ": name an " + name(family)
-                            + " address for clients with --vip, or leave the backend out",
-                    Part.TARGETS,
-                    Part.VIPS);
+            String error = "no client would reach the backend " + target.scopedAddress() + ": name an " + name(family)
+                    + " address for clients with --vip, or leave the backend out";
+            throw new SetupException(error, Part.TARGETS, Part.VIPS);
         }
     }
 

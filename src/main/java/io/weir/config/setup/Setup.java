@@ -66,9 +66,8 @@ public final class Setup {
                 .map(String::strip)
                 .filter(line -> line.startsWith(ConfigurationDraft.OPTIONS))
                 .findFirst()
-                .map(line -> List.of(line.substring(ConfigurationDraft.OPTIONS.length())
-                        .replace("'", "")
-                        .split(" ")));
+                .map(line -> line.substring(ConfigurationDraft.OPTIONS.length()))
+                .map(options -> List.of(options.replace("'", "").split(" ")));
     }
 
     public Optional<String> keepalived() {
