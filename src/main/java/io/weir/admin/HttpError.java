@@ -88,11 +88,10 @@ public final class HttpError extends RuntimeException {
             case HttpError refusal -> refusal;
             case CompletionException wrapped
             when wrapped.getCause() instanceof RuntimeException cause -> of(cause, status);
-            case RefusedException refused ->
-                new HttpError(
-                        status(refused.reason()),
-                        Keyword.nameOf(refused.reason()),
-                        refused.getMessage() + suggestion(refused, status));
+            case RefusedException refused -> {
+                String message = refused.getMessage() + suggestion(refused, status);
+                yield new HttpError(status(refused.reason()), Keyword.nameOf(refused.reason()), message);
+            }
             case DataplaneException refused ->
                 unavailable(
                         "dataplane", "the kernel refused the change, which will be retried: " + refused.getMessage());

@@ -122,10 +122,10 @@ public record ManagedNode(
     /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
     public interface Reload {
 
-        Outcome file(boolean dryRun);
+        ReloadView file(boolean dryRun);
 
         /** Applies parsed JSON with the keys of the configuration file. It stays in force until the next reload. */
-        Outcome sent(Object tree, boolean dryRun);
+        ReloadView sent(Object tree, boolean dryRun);
     }
 
     public interface Configurations {
@@ -145,10 +145,5 @@ public record ManagedNode(
         String invite();
     }
 
-    public record Outcome(String message, List<Change> changes) {
-
-        public Outcome {
-            changes = List.copyOf(changes);
-        }
-    }
+    public record ReloadView(boolean success, String message, List<Change> changes) {}
 }

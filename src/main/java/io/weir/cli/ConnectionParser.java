@@ -6,13 +6,13 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.SerializedString;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
-import io.weir.admin.routes.ConnectionSerializer;
 import io.weir.admin.routes.ShortConnection;
 import io.weir.admin.views.ViewJson;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionParser {
 
-    private static final SerializedString[] FIELDS = ConnectionSerializer.FIELDS.toArray(SerializedString[]::new);
+    private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
     /** The number of values that follow the leading index in {@link ShortConnection#FORMAT}. */
     private static final int SHORT_FIELDS = 8;
@@ -67,7 +67,7 @@ public final class ConnectionParser {
                 if (!json.hasToken(JsonToken.FIELD_NAME)) {
                     return values;
                 }
-                expected = ConnectionSerializer.FIELDS.indexOf(new SerializedString(json.currentName()));
+                expected = Arrays.asList(FIELDS).indexOf(new SerializedString(json.currentName()));
             }
             JsonToken token = json.nextToken();
             if (expected < 0) {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -179,14 +178,13 @@ public final class ViewReader {
     }
 
     private static RecordReader inspect(Class<?> view) {
-        PropertyNamingStrategies.KebabCaseStrategy kebab = new PropertyNamingStrategies.KebabCaseStrategy();
         List<Component> components = new ArrayList<>();
         Map<String, Integer> positions = new HashMap<>();
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
             // Jackson interns the field names that it parses. Interning our keys too makes comparisons faster.
-            String key = kebab.translate(component.getName()).intern();
+            String key = ViewJson.fieldName(component).intern();
             if (!unwrapped) {
                 positions.put(key, components.size());
             }

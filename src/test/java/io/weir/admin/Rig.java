@@ -247,19 +247,21 @@ public final class Rig implements AutoCloseable {
     private final class Reloading implements ManagedNode.Reload {
 
         @Override
-        public ManagedNode.Outcome file(boolean dry) {
-            return new ManagedNode.Outcome(
-                    "1 change", List.of(new Change("settings.on-stop", Optional.of(":keep"), Optional.empty(), true)));
+        public ManagedNode.ReloadView file(boolean dry) {
+            return new ManagedNode.ReloadView(
+                    true,
+                    "1 change",
+                    List.of(new Change("settings.on-stop", Optional.of(":keep"), Optional.empty(), true)));
         }
 
         @Override
-        public ManagedNode.Outcome sent(Object tree, boolean dry) {
+        public ManagedNode.ReloadView sent(Object tree, boolean dry) {
             try {
                 Desired desired = ConfigParts.file(tree).runnable();
                 if (!dry) {
                     operations.replace(desired);
                 }
-                return new ManagedNode.Outcome("nothing has changed", List.of());
+                return new ManagedNode.ReloadView(true, "nothing has changed", List.of());
             } catch (ConfigException refused) {
                 throw ConfigCodec.refusal(refused);
             }

@@ -32,11 +32,8 @@ final class ClusterMetrics {
         MetricFamily promoted = page.counter("lb_promoted_connections_total", "Connections taken over from peers.");
         MetricFamily refused =
                 page.counter("lb_cluster_refused_total", "Refused peer connections and frames, by reason.", "reason");
-        MetricFamily dropped = page.counter(
-                "lb_cluster_dropped_frames_total",
-                "Unusable frames received from peers, by subject and reason.",
-                "about",
-                "reason");
+        String help = "Unusable frames received from peers, by subject and reason.";
+        MetricFamily dropped = page.counter("lb_cluster_dropped_frames_total", help, "about", "reason");
         MetricFamily gossipLost =
                 page.counter("lb_cluster_gossip_lost_total", "Gossip messages dropped because they arrived too fast.");
         if (status.state() == ClusterStatus.State.DISABLED) {

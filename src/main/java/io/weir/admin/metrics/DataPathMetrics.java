@@ -58,11 +58,8 @@ final class DataPathMetrics {
                 rows.put(status.proxy().name(), Map.of(status.number(), row));
             }
         }
-        MetricFamily family = page.counter(
-                "lb_tls_hellos_total",
-                "Connections to a proxy with SNI routes, by the result of reading their TLS hello.",
-                "proxy_name",
-                "outcome");
+        String help = "Connections to a proxy with SNI routes, by the result of reading their TLS hello.";
+        MetricFamily family = page.counter("lb_tls_hellos_total", help, "proxy_name", "outcome");
         hellos.settle(rows).forEach((proxy, row) -> {
             for (int i = 0; i < row.length; i++) {
                 family.add(row[i], proxy, OUTCOMES.get(i).text());
@@ -97,20 +94,14 @@ final class DataPathMetrics {
     }
 
     private void addFailures(Page page, Snapshot snapshot) {
-        MetricFamily failed = page.counter(
-                "lb_failed_connections_total",
-                "Failed connection attempts, by cause. The target labels are empty if no backend was chosen.",
-                "proxy_name",
-                "target_ip",
-                "target_port",
-                "failure");
+        String help = "Failed connection attempts, by cause. The target labels are empty if no backend was chosen.";
+        MetricFamily failed =
+                page.counter("lb_failed_connections_total", help, "proxy_name", "target_ip", "target_port", "failure");
         for (FailureCount count : FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets())) {
-            failed.add(
-                    count.connections(),
-                    count.proxy(),
-                    count.target().map(Endpoint::scopedAddress).orElse(""),
-                    count.target().map(Endpoint::portText).orElse(""),
-                    count.failure().text());
+            String ip = count.target().map(Endpoint::scopedAddress).orElse("");
+            String port = count.target().map(Endpoint::portText).orElse("");
+            String failure = count.failure().text();
+            failed.add(count.connections(), count.proxy(), ip, port, failure);
         }
         page.counter("lb_failed_connections_omitted_total", "Failed connections counted but not listed or logged.")
                 .add(counts.failuresOmitted());

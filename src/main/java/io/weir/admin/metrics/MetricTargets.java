@@ -44,12 +44,9 @@ record MetricTargets(
         sorted.forEach((endpoint, indices) -> {
             String address = endpoint.scopedAddress();
             String port = endpoint.portText();
-            servers.add(new Server(
-                    endpoint,
-                    List.copyOf(indices),
-                    new Labels(plain, address, port),
-                    new Labels(directed, address, port, "forward"),
-                    new Labels(directed, address, port, "reverse")));
+            Labels forward = new Labels(directed, address, port, "forward");
+            Labels reverse = new Labels(directed, address, port, "reverse");
+            servers.add(new Server(endpoint, List.copyOf(indices), new Labels(plain, address, port), forward, reverse));
         });
         return new MetricTargets(snapshot.proxies(), snapshot.targets(), backendsOf(snapshot), servers);
     }

@@ -69,11 +69,8 @@ record NodeMetrics(
     }
 
     private static void addSources(Page page, Snapshot snapshot) {
-        MetricFamily family = page.gauge(
-                "lb_discovered_targets",
-                "The number of targets from SRV records or from a file.",
-                "proxy_name",
-                "source");
+        String help = "The number of targets from SRV records or from a file.";
+        MetricFamily family = page.gauge("lb_discovered_targets", help, "proxy_name", "source");
         for (ProxyStatus status : snapshot.proxies()) {
             Map<String, Set<Endpoint>> sources = new TreeMap<>();
             status.allTargets().forEach(target -> {
@@ -88,11 +85,8 @@ record NodeMetrics(
     }
 
     private void addHostNames(Page page, Snapshot snapshot) {
-        MetricFamily family = page.gauge(
-                "lb_dns_resolution_status",
-                "Whether the last lookup of a host name found addresses (1=resolved, 0=failed).",
-                "proxy_name",
-                "hostname");
+        String help = "Whether the last lookup of a host name found addresses (1=resolved, 0=failed).";
+        MetricFamily family = page.gauge("lb_dns_resolution_status", help, "proxy_name", "hostname");
         for (ProxyStatus status : snapshot.proxies()) {
             Map<String, Boolean> names = new TreeMap<>();
             status.allTargets().forEach(target -> {

@@ -25,15 +25,11 @@ public final class OpenApi {
         Schemas schemas = new Schemas();
         ObjectNode document = NODES.objectNode();
         document.put("openapi", "3.1.0");
-        document.putObject("info")
-                .put("title", "Weir admin API")
-                .put("version", version)
-                .put(
-                        "description",
-                        "Every response with status 400 or higher has the schema Error. Keys are named as in the configuration file.")
-                .putObject("license")
-                .put("name", "Apache-2.0")
-                .put("identifier", "Apache-2.0");
+        String description =
+                "Every response with status 400 or higher has the schema Error. Keys are named as in the configuration file.";
+        ObjectNode info = document.putObject("info");
+        info.put("title", "Weir admin API").put("version", version).put("description", description);
+        info.putObject("license").put("name", "Apache-2.0").put("identifier", "Apache-2.0");
         document.putArray("servers").addObject().put("url", "/");
         ObjectNode paths = document.putObject("paths");
         routes.forEach(route -> paths.withObjectProperty(route.path())
@@ -62,10 +58,8 @@ public final class OpenApi {
         operation.put("operationId", operationId(route)).put("summary", route.summary());
         operation.putArray("tags").add(tag(route));
         for (Parameter parameter : route.parameters()) {
-            operation
-                    .withArrayProperty("parameters")
-                    .addObject()
-                    .put("name", parameter.name())
+            ObjectNode json = operation.withArrayProperty("parameters").addObject();
+            json.put("name", parameter.name())
                     .put("in", parameter.inPath() ? "path" : "query")
                     .put("required", parameter.inPath())
                     .put("description", parameter.meaning())

@@ -50,15 +50,12 @@ final class RequestSchemas {
         keys.put("host", text("Host header, sent as it is written; without a port, also the TLS name"));
         keys.put("port", integer(1, PortRange.MAX_PORT, "Default: the target's port"));
         keys.put("verify-tls", type("boolean", "default", defaults.verifyTls()));
-        keys.put(
-                "proxy-protocol",
-                type("boolean", "description", "Whether to send a PROXY header. Default: the proxy's setting"));
+        String proxyHeader = "Whether to send a PROXY header. Default: the proxy's setting";
+        keys.put("proxy-protocol", type("boolean", "description", proxyHeader));
         long timeoutMs = defaults.timeout().toMillis();
         keys.put("timeout-ms", healthCheckSchema("timeout-ms").put("default", timeoutMs));
-        JsonNode singleCode = healthCheckSchema("expected-codes").requiredAt("/items/oneOf/0");
-        keys.put(
-                "expected-codes",
-                type("array", "items", singleCode, "minItems", 1, "default", defaults.expectedCodes()));
+        JsonNode code = healthCheckSchema("expected-codes").requiredAt("/items/oneOf/0");
+        keys.put("expected-codes", type("array", "items", code, "minItems", 1, "default", defaults.expectedCodes()));
         for (String name : List.of("interval-ms", "healthy-threshold", "unhealthy-threshold")) {
             keys.put(name, healthCheckSchema(name).put("description", "Not needed for one check"));
         }

@@ -46,10 +46,8 @@ record BalanceRoutes(ManagedNode node) {
 
     private LoadBalancingView view() {
         LoadBalancing balancing = node.settings().control().loadBalancing();
-        return new LoadBalancingView(
-                balancing.algorithm(),
-                balancing.weighted(),
-                balancing.updateInterval().toMillis());
+        long intervalMs = balancing.updateInterval().toMillis();
+        return new LoadBalancingView(balancing.algorithm(), balancing.weighted(), intervalMs);
     }
 
     private StatisticsView enable(Request request) {

@@ -83,10 +83,8 @@ public record ClusterRoutes(ManagedNode node) {
                         || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
                 .toList();
         if (named.isEmpty()) {
-            throw HttpError.notFound(
-                    "unknown-node",
-                    "'weir cluster nodes' lists no node " + name
-                            + "; if a seed does not answer, take it out of :seeds and run 'weir reload'");
+            String advice = "if a seed does not answer, take it out of :seeds and run 'weir reload'";
+            throw HttpError.notFound("unknown-node", "'weir cluster nodes' lists no node " + name + "; " + advice);
         }
         List<ClusterNode> gone =
                 named.stream().filter(one -> !one.state().isPresent()).toList();

@@ -6,7 +6,7 @@ import static io.weir.admin.routes.RevisionRoutes.withDryRun;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.model.Change;
+import io.weir.admin.ManagedNode.ReloadView;
 import io.weir.model.Desired;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +16,6 @@ import java.util.stream.Stream;
 
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
-
-    public record ReloadView(boolean success, String message, List<Change> changes) {}
 
     /** The access lists in the response to {@code GET config}. The components are named after configuration keys. */
     public record AccessListsView(List<ProxyListsView> proxies) {
@@ -47,26 +45,21 @@ public record ConfigRoutes(ManagedNode node) {
         return List.of(
                 withDryRun("reload", "Reload the configuration file atomically").returns(ReloadView.class, request -> {
                     request.reserve().forReload();
-                    return answer(reload.file(request.flag(DRY_RUN)));
+                    return reload.file(request.flag(DRY_RUN));
                 }),
                 withDryRun("config", "Apply a configuration in the format of GET, until the next reload")
                         .takes("Configuration")
                         .returns(ReloadView.class, request -> {
                             Object body = request.body();
                             request.reserve().forReload();
-                            return answer(reload.sent(body, request.flag(DRY_RUN)));
+                            return reload.sent(body, request.flag(DRY_RUN));
                         }));
     }
 
-    private static ReloadView answer(ManagedNode.Outcome outcome) {
-        return new ReloadView(true, outcome.message(), outcome.changes());
-    }
-
     private Map<String, Object> tree(Request request) {
-        Desired desired = node.operations()
-                .status()
-                .desired()
-                .orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
+        Optional<Desired> applied = node.operations().status().desired();
+        Desired desired =
+                applied.orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
         return request.may(Route.Access.WRITE) ? ConfigCodec.tree(desired) : ConfigCodec.readOnlyTree(desired);
     }
 }

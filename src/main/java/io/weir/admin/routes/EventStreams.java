@@ -61,14 +61,13 @@ public final class EventStreams implements AutoCloseable {
     }
 
     List<Route> routes() {
+        String kinds = "comma-separated kinds of events: " + String.join(", ", EventView.KINDS)
+                + "; default: all except " + EventView.DNS + " and " + EventView.CONNECTIONS;
         return List.of(
                 Route.get("events/recent", "List recent events, newest first, except weights and connections")
                         .returnsList(EventView.class, _ -> recent.latest()),
                 Route.get("events", "Stream changes as server-sent events")
-                        .query(
-                                "kinds",
-                                "comma-separated kinds of events: " + String.join(", ", EventView.KINDS)
-                                        + "; default: all except " + EventView.DNS + " and " + EventView.CONNECTIONS)
+                        .query("kinds", kinds)
                         .streams(EventView.class, this::stream));
     }
 
@@ -94,11 +93,9 @@ public final class EventStreams implements AutoCloseable {
             throw HttpError.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
         if (kinds.contains(EventView.CONNECTIONS) && !request.may(Access.CLIENTS)) {
+            String advice = "name the page's origin in :allowed-origins, or set an :api-key";
             throw new HttpError(
-                    403,
-                    "foreign-origin",
-                    "without a key, pages of any origin may not see clients; name the page's origin in :allowed-origins,"
-                            + " or set an :api-key");
+                    403, "foreign-origin", "without a key, pages of any origin may not see clients; " + advice);
         }
         return response -> write(response, kinds);
     }

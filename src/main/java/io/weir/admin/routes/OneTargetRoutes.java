@@ -99,15 +99,15 @@ record OneTargetRoutes(ManagedNode node) {
         String text = request.path("target");
         String canonical = canonical(text, proxy);
         Group group = proxy.defaultGroup();
-        return group.targets().stream()
-                .filter(target -> target.destination().text().equalsIgnoreCase(canonical)
-                        || group.options(target).name().equals(Optional.of(text)))
-                .findFirst()
-                .orElseThrow(() -> errorIfDiscovered(canonical, proxy)
-                        .orElseGet(() -> HttpError.notFound(
-                                "unknown-target",
-                                "the :default-target of '" + proxy.name() + "' has no " + text
-                                        + ": write it as 'weir history current' does")));
+        for (Target target : group.targets()) {
+            if (target.destination().text().equalsIgnoreCase(canonical)
+                    || group.options(target).name().equals(Optional.of(text))) {
+                return target;
+            }
+        }
+        String message = "the :default-target of '" + proxy.name() + "' has no " + text
+                + ": write it as 'weir history current' does";
+        throw errorIfDiscovered(canonical, proxy).orElseGet(() -> HttpError.notFound("unknown-target", message));
     }
 
     /**
@@ -115,24 +115,21 @@ record OneTargetRoutes(ManagedNode node) {
      * the CLI's {@code --if-needed} treats a 404 as success.
      */
     private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
+        String advice = "change it there, or run 'weir drain " + target + "' to stop its new connections";
         return node.operations().proxies().find(proxy.name()).stream()
                 .flatMap(status -> status.targets().stream())
                 .filter(status -> status.endpoint().map(Endpoint::toString).equals(Optional.of(target)))
                 .flatMap(status -> TargetSource.of(status.target().destination()).stream())
                 .findFirst()
-                .map(source -> HttpError.invalid(
-                        "",
-                        target + " comes from " + source.text() + ": change it there, or run 'weir drain " + target
-                                + "' to stop its new connections"));
+                .map(source -> HttpError.invalid("", target + " comes from " + source.text() + ": " + advice));
     }
 
     private Target parsed(String text, Proxy proxy) {
         Object tree = TargetSource.parse(text)
                 .<Object>map(source -> Map.of(source.kind().key(), source.location()))
                 .orElse(text);
-        return ConfigCodec.checked(() -> ConfigParts.group(tree, node.settings(), proxy))
-                .targets()
-                .getFirst();
+        Group group = ConfigCodec.checked(() -> ConfigParts.group(tree, node.settings(), proxy));
+        return group.targets().getFirst();
     }
 
     /** "10.0.0.1:any" and "10.0.0.1" name the same target. */

@@ -77,11 +77,11 @@ public record ProbeRoutes(ManagedNode node) {
 
     private NameView resolve(Request request) {
         String host = request.path("hostname");
-        if (node.operations().dns().find(host).isEmpty()) {
+        Dns dns = node.operations().dns();
+        if (dns.find(host).isEmpty()) {
             throw HttpError.notFound("unknown-name", "no target has the name " + host);
         }
-        return view(
-                node.operations().dns().resolveNow(host).toCompletableFuture().join());
+        return view(dns.resolveNow(host).toCompletableFuture().join());
     }
 
     private static NameView view(NameStatus status) {

@@ -26,22 +26,15 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** HTTP routes that manage proxies, including their source routes and SNI routes. */
-record ProxyRoutes(ManagedNode node) {
+public record ProxyRoutes(ManagedNode node) {
 
     private static final String SOURCE_ROUTES = "proxies/{name}/routes";
     private static final String SNI_ROUTES = "proxies/{name}/sni-routes";
     private static final String SNI_ROUTE = SNI_ROUTES + "/{hostname}";
 
-    List<Route> routes() {
-        return Stream.of(forProxies(), forSourceRoutes(), forSniRoutes())
-                .flatMap(List::stream)
-                .toList();
-    }
-
-    private List<Route> forProxies() {
+    List<Route> forProxies() {
         Proxies proxies = node.operations().proxies();
         return List.of(
                 Route.get("proxies", "List the proxies in configuration order")
@@ -70,7 +63,7 @@ record ProxyRoutes(ManagedNode node) {
      * @param commands shell commands that prepare a backend server for this proxy, to be run there as root
      * @param unit a systemd unit that runs the commands at each boot
      */
-    record BackendView(String unitName, String unit, List<String> commands) {}
+    public record BackendView(String unitName, String unit, List<String> commands) {}
 
     private BackendView backend(Request request) {
         Proxy proxy = status(request).proxy();
@@ -120,7 +113,7 @@ record ProxyRoutes(ManagedNode node) {
         return Views.of(status(request));
     }
 
-    private List<Route> forSourceRoutes() {
+    List<Route> forSourceRoutes() {
         return List.of(
                 Route.get(SOURCE_ROUTES, "List a proxy's source routes")
                         .returnsList(
@@ -168,7 +161,7 @@ record ProxyRoutes(ManagedNode node) {
         return sourceRoute(proxy, source);
     }
 
-    private List<Route> forSniRoutes() {
+    List<Route> forSniRoutes() {
         return List.of(
                 Route.get(SNI_ROUTES, "List a proxy's SNI routes")
                         .returnsList(

@@ -62,11 +62,9 @@ public final class RequestMemoryLimits {
         }
 
         private void take(HeapShare share, long bytes, String others) {
-            leases.add(share.take(bytes, TIMEOUT)
-                    .orElseThrow(() -> HttpError.unavailable(
-                            "busy",
-                            "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
-                                    + " s: retry with fewer concurrent requests")));
+            String message = "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
+                    + " s: retry with fewer concurrent requests";
+            leases.add(share.take(bytes, TIMEOUT).orElseThrow(() -> HttpError.unavailable("busy", message)));
         }
 
         @Override

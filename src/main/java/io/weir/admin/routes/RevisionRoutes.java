@@ -109,11 +109,8 @@ public record RevisionRoutes(ManagedNode node) {
     }
 
     static Optional<RevisionView> running(ManagedNode node) {
-        return node.configurations()
-                .revisions()
-                .map(Revisions::view)
-                .flatMap(view -> view.history().get(view.running()))
-                .map(header -> view(header, "running"));
+        Optional<Agreement.View> agreement = node.configurations().revisions().map(Revisions::view);
+        return agreement.flatMap(view -> view.history().get(view.running())).map(header -> view(header, "running"));
     }
 
     private static RevisionView view(Header header, String state) {

@@ -22,26 +22,28 @@ public record RouteTable(List<Route> routes) {
     }
 
     public static RouteTable of(ManagedNode node, EventStreams events) {
-        return new RouteTable(Stream.of(
-                        new StatusRoutes(node, events).routes(),
-                        new ConfigRoutes(node).routes(),
-                        new RevisionRoutes(node).routes(),
-                        new OneTargetRoutes(node).routes(),
-                        new ProxyRoutes(node).routes(),
-                        new InterfaceRoutes(node).routes(),
-                        new TargetRoutes(node).routes(),
-                        new PoolRoutes(node).routes(),
-                        new ProbeRoutes(node).routes(),
-                        new ConnectionRoutes(node).routes(),
-                        new DiagnosisRoutes(node, events).routes(),
-                        new RebalanceRoutes(node, events).routes(),
-                        new PersistenceRoutes(node).routes(),
-                        new TrafficRoutes(node).routes(),
-                        new BalanceRoutes(node).routes(),
-                        new ClusterRoutes(node).routes(),
-                        events.routes())
-                .flatMap(List::stream)
-                .toList());
+        ProxyRoutes proxies = new ProxyRoutes(node);
+        Stream<List<Route>> byTopic = Stream.of(
+                new StatusRoutes(node, events).routes(),
+                new ConfigRoutes(node).routes(),
+                new RevisionRoutes(node).routes(),
+                new OneTargetRoutes(node).routes(),
+                proxies.forProxies(),
+                proxies.forSourceRoutes(),
+                proxies.forSniRoutes(),
+                new InterfaceRoutes(node).routes(),
+                new TargetRoutes(node).routes(),
+                new PoolRoutes(node).routes(),
+                new ProbeRoutes(node).routes(),
+                new ConnectionRoutes(node).routes(),
+                new DiagnosisRoutes(node, events).routes(),
+                new RebalanceRoutes(node, events).routes(),
+                new PersistenceRoutes(node).routes(),
+                new TrafficRoutes(node).routes(),
+                new BalanceRoutes(node).routes(),
+                new ClusterRoutes(node).routes(),
+                events.routes());
+        return new RouteTable(byTopic.flatMap(List::stream).toList());
     }
 
     public Optional<Route> find(String method, String path) {

@@ -13,6 +13,7 @@ import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Distribution;
+import io.weir.stats.FailureCount;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.util.ArrayList;
@@ -71,14 +72,13 @@ public final class TrafficRoutes {
             String proxyName, Optional<String> targetId, String failure, long connections, String meaning) {
 
         static List<FailureView> all(Diagnosis diagnosis) {
-            return diagnosis.failureCounts().stream()
-                    .map(count -> new FailureView(
-                            count.proxy(),
-                            count.target().map(Endpoint::toString),
-                            count.failure().text(),
-                            count.connections(),
-                            diagnosis.meaning(count.failure(), Optional.of(count.proxy()))))
-                    .toList();
+            List<FailureView> views = new ArrayList<>();
+            for (FailureCount count : diagnosis.failureCounts()) {
+                Optional<String> target = count.target().map(Endpoint::toString);
+                String meaning = diagnosis.meaning(count.failure(), Optional.of(count.proxy()));
+                views.add(new FailureView(count.proxy(), target, count.failure().text(), count.connections(), meaning));
+            }
+            return views;
         }
     }
 

@@ -77,13 +77,12 @@ final class TlsFiles {
 
     private static PrivateKey key(Path file, String algorithm) {
         PemFile pem = read(file);
+        String advice = pem.hasAnyKey()
+                ? "convert it with openssl pkcs8 -topk8 -nocrypt -in " + file
+                : "name the PEM file that has the key";
+        String noKey = "the TLS key " + file + " has no 'BEGIN PRIVATE KEY': " + advice;
         try {
-            byte[] encoded = pem.key()
-                    .orElseThrow(() -> new UnusableFileException("the TLS key " + file
-                            + " has no 'BEGIN PRIVATE KEY': "
-                            + (pem.hasAnyKey()
-                                    ? "convert it with openssl pkcs8 -topk8 -nocrypt -in " + file
-                                    : "name the PEM file that has the key")));
+            byte[] encoded = pem.key().orElseThrow(() -> new UnusableFileException(noKey));
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new UnusableFileException(

@@ -170,11 +170,12 @@ public final class ClusterViews {
 
     public static ClusterSyncView sync(ClusterStatus status) {
         Map<String, PeerView> peers = new TreeMap<>();
-        status.nodes().stream()
-                .filter(node -> node.state().isPresent() && !status.node().equals(Optional.of(node.node())))
-                .map(ClusterNode::node)
-                .forEach(id -> peers.put(
-                        id.name(), new PeerView(!status.facts().undrawn().contains(id), peer(status, id))));
+        for (ClusterNode node : status.nodes()) {
+            NodeId id = node.node();
+            if (node.state().isPresent() && !status.node().equals(Optional.of(id))) {
+                peers.put(id.name(), new PeerView(!status.facts().undrawn().contains(id), peer(status, id)));
+            }
+        }
         return new ClusterSyncView(
                 status.isInSync(), flows(status), status.facts().counts(), peers);
     }

@@ -1,5 +1,7 @@
 package io.weir.admin.views;
 
+import static java.util.Optional.empty;
+
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
@@ -67,7 +69,7 @@ public record EventView(
             Optional<String> targetId,
             String state,
             String detail) {
-        this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty(), Optional.empty());
+        this(kind, type, time, proxy, targetId, state, detail, empty(), empty(), empty());
     }
 
     public static EventView of(Notice notice, Function<NodeId, String> names) {
@@ -85,21 +87,17 @@ public record EventView(
                 yield of("drain", "drain-", target, status.state(), left);
             }
             case Notice.WeightsNotice(String proxy) ->
-                new EventView("weights", "weights-updated", now(), Optional.of(proxy), Optional.empty(), "updated", "");
+                new EventView("weights", "weights-updated", now(), Optional.of(proxy), empty(), "updated", "");
             case Notice.VipNotice(String instance, var role, String reason) ->
                 ofNode("vip", role.word(), "VRRP instance " + instance + (reason.isEmpty() ? "" : ", " + reason));
-            case Notice.MemberNotice(var node, var change, var detail) ->
-                new EventView(
-                        "cluster",
-                        "node-" + ViewJson.kebab(change),
-                        now(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        state(change),
-                        detail.isEmpty() ? node.name() : node + ", " + detail,
-                        Optional.empty(),
-                        Optional.of(names.apply(node)),
-                        Optional.of(detail).filter(text -> !text.isEmpty()));
+            case Notice.MemberNotice(var node, var change, var detail) -> {
+                String type = "node-" + ViewJson.kebab(change);
+                String text = detail.isEmpty() ? node.name() : node + ", " + detail;
+                Optional<String> name = Optional.of(names.apply(node));
+                Optional<String> nodeDetail = detail.isEmpty() ? empty() : Optional.of(detail);
+                yield new EventView(
+                        "cluster", type, now(), empty(), empty(), state(change), text, empty(), name, nodeDetail);
+            }
         };
     }
 
@@ -122,18 +120,12 @@ public record EventView(
 
     public static EventView of(RouteChange change) {
         String state = ViewJson.kebab(change.action());
-        return new EventView(
-                ROUTES,
-                ViewJson.kebab(change.kind()) + "-route-" + state,
-                now(),
-                Optional.of(change.proxy()),
-                Optional.empty(),
-                state,
-                change.route() + " to " + describe(change.group().targets())
-                        + (change.sessionPersistence() ? ", with session persistence" : ""),
-                Optional.of(change.route()),
-                Optional.empty(),
-                Optional.empty());
+        String type = ViewJson.kebab(change.kind()) + "-route-" + state;
+        String detail = change.route() + " to " + describe(change.group().targets())
+                + (change.sessionPersistence() ? ", with session persistence" : "");
+        Optional<String> proxy = Optional.of(change.proxy());
+        Optional<String> route = Optional.of(change.route());
+        return new EventView(ROUTES, type, now(), proxy, empty(), state, detail, route, empty(), empty());
     }
 
     private static String describe(List<Target> targets) {
@@ -167,7 +159,7 @@ public record EventView(
     }
 
     private static EventView ofNode(String kind, String state, String detail) {
-        return new EventView(kind, kind + "-" + state, now(), Optional.empty(), Optional.empty(), state, detail);
+        return new EventView(kind, kind + "-" + state, now(), empty(), empty(), state, detail);
     }
 
     private static EventView of(String kind, String typePrefix, ProxyTarget target, Enum<?> state, String detail) {

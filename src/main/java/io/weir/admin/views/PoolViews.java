@@ -3,6 +3,7 @@ package io.weir.admin.views;
 
 import io.weir.admin.ManagedNode;
 import io.weir.engine.Conditions;
+import io.weir.engine.GroupName;
 import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.TargetStatus;
@@ -56,13 +57,11 @@ public final class PoolViews {
         Map<ProxyTarget, Traffic> traffic = node.stats().trafficByProxy();
         List<PoolStatus> pools = new ArrayList<>();
         snapshot.proxies().forEach(proxy -> pools.addAll(PoolStatus.of(proxy, node)));
-        return MappedList.of(
-                pools,
-                pool -> new PoolView(
-                        pool.name().proxy(),
-                        pool.name().route().map(Source::text),
-                        pool.name().serverName(),
-                        MappedList.of(pool.targets(), target -> view(pool, target, snapshot.conditions(), traffic))));
+        return MappedList.of(pools, pool -> {
+            GroupName name = pool.name();
+            var targets = MappedList.of(pool.targets(), target -> view(pool, target, snapshot.conditions(), traffic));
+            return new PoolView(name.proxy(), name.route().map(Source::text), name.serverName(), targets);
+        });
     }
 
     private static PoolTargetView view(

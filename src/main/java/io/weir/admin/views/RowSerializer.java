@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,9 +25,7 @@ public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
     private static final ClassValue<SerializedString[]> NAMES = new ClassValue<>() {
         @Override
         protected SerializedString[] computeValue(Class<?> row) {
-            return Arrays.stream(row.getRecordComponents())
-                    .map(component -> new SerializedString(ViewJson.fieldName(component)))
-                    .toArray(SerializedString[]::new);
+            return ViewJson.fieldNames(row);
         }
     };
 

@@ -167,11 +167,9 @@ public final class TargetViews {
         for (PoolStatus pool : PoolStatus.of(proxy, node)) {
             pool.targets().forEach(target -> targets.add(view(pool, target, health)));
         }
-        return new HealthView(
-                proxy.proxy().name(),
-                targets,
-                MappedList.of(targets, TargetHealthView::originalWeight),
-                MappedList.of(targets, TargetHealthView::effectiveWeight));
+        List<Integer> original = MappedList.of(targets, TargetHealthView::originalWeight);
+        List<Integer> effective = MappedList.of(targets, TargetHealthView::effectiveWeight);
+        return new HealthView(proxy.proxy().name(), targets, original, effective);
     }
 
     private static TargetHealthView view(PoolStatus pool, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {

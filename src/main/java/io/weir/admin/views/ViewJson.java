@@ -2,6 +2,7 @@ package io.weir.admin.views;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.io.SerializedString;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializerProvider;
@@ -9,6 +10,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +36,13 @@ public final class ViewJson {
 
     public static String fieldName(RecordComponent component) {
         return PropertyNamingStrategies.KebabCaseStrategy.INSTANCE.translate(component.getName());
+    }
+
+    /** Returns the JSON names of a record's components, in the order of their declaration. */
+    public static SerializedString[] fieldNames(Class<?> view) {
+        return Arrays.stream(view.getRecordComponents())
+                .map(component -> new SerializedString(fieldName(component)))
+                .toArray(SerializedString[]::new);
     }
 
     /** {@code HALF_OPEN} becomes {@code half-open}. */

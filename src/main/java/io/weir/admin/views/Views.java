@@ -8,7 +8,9 @@ import io.weir.engine.Snapshot.RouteStatus;
 import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.MappedList;
+import io.weir.model.Proxy;
 import io.weir.model.Settings.XdpMode;
+import io.weir.model.SourceRoute;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -74,12 +76,10 @@ public final class Views {
     }
 
     public static ProxyView of(ProxyStatus status) {
-        return new ProxyView(
-                status.proxy().name(),
-                ConfigTree.of(status.proxy()),
-                targets(status.targets()),
-                MappedList.of(status.routes(), Views::of),
-                MappedList.of(status.sniRoutes(), Views::of));
+        Proxy proxy = status.proxy();
+        List<SourceRouteView> routes = MappedList.of(status.routes(), Views::of);
+        List<SniRouteView> sniRoutes = MappedList.of(status.sniRoutes(), Views::of);
+        return new ProxyView(proxy.name(), ConfigTree.of(proxy), targets(status.targets()), routes, sniRoutes);
     }
 
     public static SniRouteView of(SniRouteStatus status) {
@@ -87,11 +87,9 @@ public final class Views {
     }
 
     public static SourceRouteView of(RouteStatus status) {
-        return new SourceRouteView(
-                status.route().source().text(),
-                ConfigTree.of(status.route()),
-                status.prefixes().stream().map(Object::toString).toList(),
-                targets(status.targets()));
+        SourceRoute route = status.route();
+        List<String> prefixes = status.prefixes().stream().map(Object::toString).toList();
+        return new SourceRouteView(route.source().text(), ConfigTree.of(route), prefixes, targets(status.targets()));
     }
 
     static List<TargetView> targets(List<TargetStatus> targets) {

@@ -3,6 +3,7 @@ package io.weir.cli.commands;
 
 import static io.weir.linux.net.NetworkLink.MAX_MTU;
 
+import io.weir.admin.routes.ProxyRoutes.BackendView;
 import io.weir.cli.CommandFailure;
 import io.weir.config.setup.BackendDraft;
 import io.weir.config.setup.TunnelPath;
@@ -52,8 +53,6 @@ final class BackendCommand extends PrintingCommand {
                     "The MTU of the path from the nodes to the servers (default: that of this host's interface, at most 1500)")
     private @Nullable Integer mtu;
 
-    record ScriptView(String unitName, String unit, List<String> commands) {}
-
     @Override
     void run() {
         Path config = RunOptions.config(given, services());
@@ -77,7 +76,7 @@ final class BackendCommand extends PrintingCommand {
                 %sUNIT
                 systemctl enable %4$s
                 """.formatted(name, vips, String.join("\n", draft.commands()), draft.unitName(), draft.unit());
-        show(new ScriptView(draft.unitName(), draft.unit(), draft.commands()), () -> out().print(script));
+        show(new BackendView(draft.unitName(), draft.unit(), draft.commands()), () -> out().print(script));
         out().flush();
     }
 

@@ -50,11 +50,11 @@ final class ClusterCommand extends NodeCommand {
         refuseIf(
                 !action.matches("status|nodes|sync|diff|invite|forget"),
                 "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + action + "'");
+        boolean takesNode = action.equals("forget");
+        refuseIf(takesNode && peer.isEmpty(), "name the node to forget; 'weir cluster nodes' lists them");
         refuseIf(
-                action.equals("forget") == peer.isEmpty(),
-                peer.isEmpty()
-                        ? "name the node to forget; 'weir cluster nodes' lists them"
-                        : "'weir cluster " + action + "' takes no argument, but got '" + peer + "'");
+                !takesNode && !peer.isEmpty(),
+                "'weir cluster " + action + "' takes no argument, but got '" + peer + "'");
     }
 
     @Override
@@ -126,13 +126,11 @@ final class ClusterCommand extends NodeCommand {
         nodes.forEachEntry((id, json) -> {
             ClusterNodeView member = ViewReader.read(json, ClusterNodeView.class);
             String inSync = member.inSync() ? "yes" : "no";
-            table.row(
-                    member.name().isEmpty() ? id : member.name(),
-                    TextFormat.word(member.state()),
-                    TextFormat.duration(member.sinceMs()),
-                    member.address(),
-                    member.self() ? "-" : member.shadows(),
-                    member.self() ? "this node" : inSync);
+            String name = member.name().isEmpty() ? id : member.name();
+            String since = TextFormat.duration(member.sinceMs());
+            Object shadows = member.self() ? "-" : member.shadows();
+            String sync = member.self() ? "this node" : inSync;
+            table.row(name, TextFormat.word(member.state()), since, member.address(), shadows, sync);
         });
         show(nodes, () -> table.print(out()));
     }

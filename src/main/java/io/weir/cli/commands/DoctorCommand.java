@@ -29,16 +29,11 @@ final class DoctorCommand extends PrintingCommand {
     @Mixin
     private final FileArgument file = new FileArgument();
 
-    record FindingView(Level level, String text) {}
-
     @Override
     void run() {
         Path path = RunOptions.config(file.or(config), services());
         List<Finding> findings = services().examine(path);
-        List<FindingView> json = findings.stream()
-                .map(finding -> new FindingView(finding.level(), finding.text()))
-                .toList();
-        show(json, () -> print(findings));
+        show(findings, () -> print(findings));
         markFailedIf(findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM));
     }
 

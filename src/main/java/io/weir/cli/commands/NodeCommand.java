@@ -2,6 +2,7 @@ package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.client.NodeAddress;
@@ -60,10 +61,7 @@ abstract class NodeCommand extends PrintingCommand {
 
     /** Creates the result for a command that was run with {@code --if-needed} and had nothing to do. */
     static JsonNode unchanged(String reason) {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("success", true)
-                .put("message", "nothing has changed: " + reason)
-                .put("changed", false);
+        ObjectNode result = JsonNodeFactory.instance.objectNode().put("success", true);
+        return result.put("message", "nothing has changed: " + reason).put("changed", false);
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.cli.commands;
 
-import io.weir.admin.routes.ConfigRoutes.ReloadView;
+import io.weir.admin.ManagedNode.ReloadView;
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;

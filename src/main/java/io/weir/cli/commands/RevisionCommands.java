@@ -52,9 +52,8 @@ final class RevisionCommands {
 
         /** Runs the editor through a shell, because $VISUAL or $EDITOR may contain options. */
         private void edit(Path file) throws IOException {
-            String editor = services()
-                    .nonBlank("VISUAL")
-                    .orElse(services().nonBlank("EDITOR").orElse("editor"));
+            String fallback = services().nonBlank("EDITOR").orElse("editor");
+            String editor = services().nonBlank("VISUAL").orElse(fallback);
             ProcessBuilder shell = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString());
             int code = shell.inheritIO().start().onExit().join().exitValue();
             if (code != 0) {

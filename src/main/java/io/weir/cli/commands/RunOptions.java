@@ -66,11 +66,8 @@ final class RunOptions {
     }
 
     boolean hasConfiguration() {
-        return !interfaces.isEmpty()
-                || config != null
-                || port != null
-                || target != null
-                || Files.exists(DEFAULT_CONFIG);
+        boolean hasFlags = !interfaces.isEmpty() || port != null || target != null;
+        return hasFlags || config != null || Files.exists(DEFAULT_CONFIG);
     }
 
     RunRequest request(CommandServices services) {

@@ -35,11 +35,7 @@ public final class ConnectionPrinter {
             new Column("IDLE s", true, row -> String.valueOf(row.idleSec())),
             bytes("TO", ConnectionView::bytesForward),
             bytes("FROM", ConnectionView::bytesReverse),
-            new Column(
-                            "SNI ROUTE",
-                            false,
-                            row -> row.helloRead() ? row.sniRoute().orElse("-") : "")
-                    .onlyIf(ConnectionView::helloRead));
+            new Column("SNI ROUTE", false, ConnectionPrinter::sniRoute).onlyIf(ConnectionView::helloRead));
     private Column[] shown = {};
     private long printed;
 
@@ -92,6 +88,10 @@ public final class ConnectionPrinter {
         Function<ConnectionView, String> cell =
                 row -> counter.apply(row).map(TextFormat::count).orElse("");
         return new Column(heading, true, cell).onlyIf(row -> counter.apply(row).isPresent());
+    }
+
+    private static String sniRoute(ConnectionView row) {
+        return row.helloRead() ? row.sniRoute().orElse("-") : "";
     }
 
     public long printed() {

@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 public record AdminReload(Reload reload, ConfigSource source) implements ManagedNode.Reload {
 
     @Override
-    public ManagedNode.Outcome file(boolean dry) {
+    public ManagedNode.ReloadView file(boolean dry) {
         return outcome(() -> dry ? reload.preview(source.read()) : reload.run("admin API", source::read));
     }
 
     @Override
-    public ManagedNode.Outcome sent(Object tree, boolean dry) {
+    public ManagedNode.ReloadView sent(Object tree, boolean dry) {
         Supplier<Wanted> reading =
                 () -> withOwnFiles(Wanted.of(ConfigParts.file(HiddenSecrets.keep(tree, reload.running()))));
         return outcome(() -> dry ? reload.preview(reading.get()) : reload.runSent(reading));
@@ -47,10 +47,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return wanted;
     }
 
-    private static ManagedNode.Outcome outcome(Supplier<List<Change>> action) {
+    private static ManagedNode.ReloadView outcome(Supplier<List<Change>> action) {
         try {
             List<Change> changes = action.get();
-            return new ManagedNode.Outcome(Reload.summary(changes), changes);
+            return new ManagedNode.ReloadView(true, Reload.summary(changes), changes);
         } catch (ConfigException refused) {
             throw ConfigCodec.refusal(refused);
         } catch (DataplaneException refused) {

@@ -9,6 +9,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.Plural;
+import io.weir.model.Protocol;
 import io.weir.model.ProxyOption;
 import io.weir.stats.ConnectionFilter;
 import io.weir.stats.DataPathCounts;
@@ -76,12 +77,9 @@ public record Diagnosis(
 
     private List<String> recentFailures(Question question) {
         Instant since = Instant.now().minus(RECENT);
-        ConnectionFilter filter = new ConnectionFilter(
-                Optional.empty(),
-                Optional.empty(),
-                Optional.of(Cidr.of(question.client())),
-                Optional.of(question.protocol()),
-                Optional.empty());
+        Optional<Cidr> client = Optional.of(Cidr.of(question.client()));
+        Optional<Protocol> protocol = Optional.of(question.protocol());
+        var filter = new ConnectionFilter(Optional.empty(), Optional.empty(), client, protocol, Optional.empty());
         Map<String, Long> counted = new LinkedHashMap<>();
         for (FailedConnection failed : failures.latest(filter, 100)) {
             if (failed.vip().equals(question.vip()) && failed.time().isAfter(since)) {
