@@ -4,6 +4,7 @@ import io.weir.admin.metrics.CheckLatencies;
 import io.weir.admin.metrics.Metrics;
 import io.weir.admin.metrics.Metrics.Format;
 import io.weir.admin.metrics.MetricsServer;
+import io.weir.admin.metrics.NodeMetrics;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.api.Cluster;
 import io.weir.api.Operations;
@@ -64,13 +65,8 @@ abstract class ReloadFixture {
             new FakeCounts(),
             new CheckLatencies(),
             new Latencies(),
-            _ -> Optional.empty(),
-            counts,
-            Map::of,
-            Map::of,
-            List::of,
             Cluster.NONE::status,
-            "1");
+            new NodeMetrics("1", _ -> Optional.empty(), counts, Map::of, Map::of, List::of));
     final List<ControlPlane.Metrics> opened = new ArrayList<>();
     private final ManagementServers servers = new ManagementServers(
             _ -> {

@@ -2,6 +2,7 @@ package io.weir.node;
 
 import io.weir.admin.RefusedCalls;
 import io.weir.admin.metrics.Metrics;
+import io.weir.admin.metrics.NodeMetrics;
 import io.weir.admin.metrics.ReloadCounts;
 import io.weir.api.Cluster;
 import io.weir.api.Connections;
@@ -195,13 +196,9 @@ public final class Node implements AutoCloseable {
                 counts,
                 probes.latencies(),
                 statistics.latencies(),
-                probes::isResolved,
-                reloads,
-                vips::roles,
-                refusedCalls::counts,
-                outages::all,
                 () -> cluster().status(),
-                Version.text());
+                new NodeMetrics(
+                        Version.text(), probes::isResolved, reloads, vips::roles, refusedCalls::counts, outages::all));
 
         // 4. Resolve the host names, restore the state of the previous process, and apply the configuration.
         dataplane.awaitPrograms();

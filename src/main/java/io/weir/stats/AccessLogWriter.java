@@ -200,10 +200,8 @@ final class AccessLogWriter implements AutoCloseable {
         if (failure.isPresent()) {
             forgetLosses();
             failure = Optional.empty();
-            LOG.info(
-                    "access log {}: writing has resumed; {} lost in total",
-                    file.path(),
-                    Plural.of(counts().lost(), "line was", "lines were"));
+            String lost = Plural.of(counts().lost(), "line was", "lines were");
+            LOG.info("access log {}: writing has resumed; {} lost in total", file.path(), lost);
         }
     }
 

@@ -139,13 +139,11 @@ public final class FlowStream implements AutoCloseable {
             case RawEvent.End(var duration, var idle, var totals, var ending, var _) ->
                 deliver(new Closed(written.minus(idle), connection, duration, totals, ending), event);
             case RawEvent.FlagsChanged change -> observer.flagsChanged(connection, event, change);
-            case RawEvent.ProbeDue due ->
-                probes.tell(new ProbeRequest(
-                        event.client(),
-                        event.vip(),
-                        event.source().map(TranslatedSource::peer).orElse(event.client()),
-                        connection.place().filter(_ -> event.directReturn().isEmpty()),
-                        due.isDeleted()));
+            case RawEvent.ProbeDue due -> {
+                Flow.Peer from = event.source().map(TranslatedSource::peer).orElse(event.client());
+                var target = connection.place().filter(_ -> event.directReturn().isEmpty());
+                probes.tell(new ProbeRequest(event.client(), event.vip(), from, target, due.isDeleted()));
+            }
         }
     }
 

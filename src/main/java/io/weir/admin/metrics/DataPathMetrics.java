@@ -85,9 +85,8 @@ final class DataPathMetrics {
                         .filter(source ->
                                 source.family() == target.endpoint().address().family())
                         .count();
-                used.add(
-                        ports.getOrDefault(new Place(backend.status().number(), backend.index()), 0L),
-                        backend.labels());
+                Place place = new Place(backend.status().number(), backend.index());
+                used.add(ports.getOrDefault(place, 0L), backend.labels());
                 limit.add(Math.max(1, addresses) * perAddress, backend.labels());
             }
         });

@@ -18,10 +18,8 @@ record HealthMetrics(CheckLatencies latencies) {
         MetricFamily health = page.backendGauge(
                 "lb_backend_health",
                 "Backend health status (1=healthy or without checks, 0=unhealthy or not checked yet).");
-        MetricFamily checks = page.histogram(
-                "lb_health_check_latency_seconds",
-                "Duration of health checks, including failed checks.",
-                MetricTargets.CHECK);
+        String help = "Duration of health checks, including failed checks.";
+        MetricFamily checks = page.histogram("lb_health_check_latency_seconds", help, MetricTargets.CHECK);
         latencies.forEach(backends, (backend, times) -> checks.add(times::distribution, backend.checkLabels()));
         MetricFamily state =
                 page.backendGauge("lb_circuit_breaker_state", "Circuit breaker state (0=closed, 1=half-open, 2=open).");

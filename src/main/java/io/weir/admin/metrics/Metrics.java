@@ -6,17 +6,12 @@ import io.prometheus.client.exporter.common.TextFormat;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.BgpStatus;
-import io.weir.model.Outage;
-import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Distribution;
 import io.weir.stats.Latencies;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,25 +45,15 @@ public final class Metrics {
     /** Caches the targets between scrapes. The reference is soft, so that a reload can reclaim the memory. */
     private SoftReference<@Nullable MetricTargets> lastTargets = new SoftReference<>(null);
 
-    /**
-     * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
-     * @param vips this node's role in each VRRP instance
-     * @param refusedCalls the number of denied admin API requests, by reason
-     */
     public Metrics(
             Supplier<Snapshot> snapshots,
             DataPathCounts counts,
             CheckLatencies checks,
             Latencies latencies,
-            Function<String, Optional<Boolean>> resolved,
-            ReloadCounts reloads,
-            Supplier<Map<String, VipRole>> vips,
-            Supplier<Map<String, Long>> refusedCalls,
-            Supplier<List<Outage.Ongoing>> outages,
             Supplier<ClusterStatus> cluster,
-            String version) {
+            NodeMetrics node) {
         this.snapshots = snapshots;
-        this.node = new NodeMetrics(version, resolved, reloads, vips, refusedCalls, outages);
+        this.node = node;
         this.health = new HealthMetrics(checks);
         this.traffic = new TrafficMetrics(snapshots, counts, latencies);
         this.dataPath = new DataPathMetrics(counts);

@@ -24,8 +24,14 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Metrics of the node itself, as opposed to its traffic. */
-record NodeMetrics(
+/**
+ * Metrics of the node itself, as opposed to its traffic.
+ *
+ * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
+ * @param vips this node's role in each VRRP instance
+ * @param refusedCalls the number of denied admin API requests, by reason
+ */
+public record NodeMetrics(
         String version,
         Function<String, Optional<Boolean>> resolved,
         ReloadCounts reloads,

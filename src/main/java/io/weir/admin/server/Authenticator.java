@@ -63,9 +63,8 @@ final class Authenticator {
 
     private Access rightsOfKey(ApiKeys keys, Caller caller) {
         IpAddress address = caller.address();
-        String key = caller.key()
-                .orElseThrow(() -> refused.refuse(
-                        Reason.NO_KEY, address, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
+        String advice = "send a key: X-API-Key: KEY, or Authorization: Bearer KEY";
+        String key = caller.key().orElseThrow(() -> refused.refuse(Reason.NO_KEY, address, advice));
         Optional<Access> unlessLockedOut = guesses.grant(address, key, keys, System.nanoTime());
         // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
         if (unlessLockedOut.isEmpty() && !isOwn.test(address)) {

@@ -35,13 +35,8 @@ class LargeScrapeTest {
                 new FakeCounts(),
                 new CheckLatencies(),
                 new Latencies(),
-                _ -> Optional.empty(),
-                new ReloadCounts(0),
-                Map::of,
-                Map::of,
-                List::of,
                 Cluster.NONE::status,
-                "1");
+                new NodeMetrics("1", _ -> Optional.empty(), new ReloadCounts(0), Map::of, Map::of, List::of));
         ControlPlane.Metrics settings = new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), 0, "/metrics");
         try (MetricsServer server = MetricsServer.start(settings, metrics);
                 HttpClient client = HttpClient.newHttpClient()) {

@@ -45,13 +45,14 @@ class MetricsCollectorTest {
             counted,
             checks,
             CannedLatencies.of(ONE, Duration.ofMillis(3), Duration.ofSeconds(2)),
-            _ -> Optional.empty(),
-            new ReloadCounts(1_000.5),
-            () -> Map.of("clients", new VipRole.Backup(0)),
-            Map::of,
-            List::of,
             () -> cluster,
-            "1.2.3");
+            new NodeMetrics(
+                    "1.2.3",
+                    _ -> Optional.empty(),
+                    new ReloadCounts(1_000.5),
+                    () -> Map.of("clients", new VipRole.Backup(0)),
+                    Map::of,
+                    List::of));
     private final CollectorRegistry registry = new CollectorRegistry();
 
     @BeforeEach

@@ -48,13 +48,15 @@ abstract class MetricsFixture {
             counted,
             checks,
             CannedLatencies.of(ONE, Duration.ofMillis(3), Duration.ofSeconds(2)),
-            _ -> Optional.of(false),
-            reloads,
-            () -> Map.of("clients", new VipRole.Backup(0)),
-            () -> Map.of("wrong_key", 3L, "foreign_address", 0L),
-            () -> List.of(new Outage.Ongoing(new Outage(Outage.Kind.PEER_DEAD, "lb-2", "dead"), Duration.ZERO)),
             () -> cluster,
-            "1.2.3-\"x\\y\"");
+            new NodeMetrics(
+                    "1.2.3-\"x\\y\"",
+                    _ -> Optional.of(false),
+                    reloads,
+                    () -> Map.of("clients", new VipRole.Backup(0)),
+                    () -> Map.of("wrong_key", 3L, "foreign_address", 0L),
+                    () -> List.of(
+                            new Outage.Ongoing(new Outage(Outage.Kind.PEER_DEAD, "lb-2", "dead"), Duration.ZERO))));
 
     @BeforeEach
     void count() {

@@ -44,13 +44,8 @@ class MetricsServerTest {
                 new FakeCounts(),
                 new CheckLatencies(),
                 new Latencies(),
-                _ -> Optional.empty(),
-                new ReloadCounts(0),
-                Map::of,
-                Map::of,
-                List::of,
                 Cluster.NONE::status,
-                "1");
+                new NodeMetrics("1", _ -> Optional.empty(), new ReloadCounts(0), Map::of, Map::of, List::of));
         return new MetricsServer(
                 new ControlPlane.Metrics(true, IpAddress.parse("127.0.0.1"), port, "/metrics"), metrics, timeout);
     }
