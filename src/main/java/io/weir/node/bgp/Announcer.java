@@ -93,10 +93,7 @@ public final class Announcer {
         return withheld.map(reason -> "not announced: " + reason).orElse("announced");
     }
 
-    /**
-     * Decides which VIPs to announce. A BGP route cannot be limited to some ports. So a VIP is not announced if any of
-     * its proxies requires a healthy target and has none.
-     */
+    /** A BGP route covers all ports of a VIP. So one proxy without a healthy target can withhold the whole VIP. */
     private static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {

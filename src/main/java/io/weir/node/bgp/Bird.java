@@ -42,7 +42,6 @@ public final class Bird {
     /** Matches the start of an unindented line. In BIRD's output, such a line begins the next protocol's entry. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
-    /** The prefix of a route, at the start of a line. */
     private static final Pattern ROUTE = Pattern.compile("(?m)^[0-9a-f.:]+/\\d+(?= )");
 
     private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
@@ -144,7 +143,6 @@ public final class Bird {
                 + "), and without it no VIP is announced: systemctl restart bird";
     }
 
-    /** Reads one response from BIRD, and strips the four-digit reply codes. */
     private static String readResponse(BufferedReader lines) throws IOException {
         StringBuilder text = new StringBuilder();
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {

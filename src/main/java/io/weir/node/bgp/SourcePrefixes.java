@@ -23,7 +23,6 @@ public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /** Returns host routes for this node's source addresses in {@code :source-networks}, and then those networks. */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

@@ -60,12 +60,10 @@ public final class AddressHook {
         this.routed = new RoutedAddresses(pinPath);
     }
 
-    /** Returns an error message while the hook is failing, and empty otherwise. */
     public Optional<String> failure() {
         return failure;
     }
 
-    /** Runs the hook program if a call is due. Otherwise sleeps briefly. */
     public void callIfDue() throws InterruptedException {
         Optional<Job> wanted = wanted();
         if (!wanted.equals(current)) {
@@ -108,10 +106,8 @@ public final class AddressHook {
     }
 
     /**
-     * Runs the hook program once, records the result in {@code schedule}, and returns whether the call succeeded.
-     *
-     * <p>If this node loses one of the addresses during the call, the program is killed. Otherwise the program could
-     * compete with the new master for the address. The program's child processes are killed before this method returns.
+     * Returns whether the hook program succeeded. If this node loses one of the addresses meanwhile, the program is
+     * killed, so that it cannot compete with the new master. No child process of the program outlives this method.
      */
     private boolean run(Job job, Call call) throws InterruptedException {
         List<String> words = new ArrayList<>(job.command());

@@ -36,7 +36,6 @@ final class HookSchedule {
         STATUS,
         TAKE;
 
-        /** Returns the command to pass to the hook program as its first argument: "status" or "take". */
         String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -60,15 +59,11 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /**
-     * Returns the hook's error. A failed {@code status} is no error before the first {@code take}, because until then
-     * the addresses may well be routed elsewhere.
-     */
+    /** A failed {@code status} is no error before the first {@code take}, as the addresses have not been moved yet. */
     Optional<String> failure() {
         return failure;
     }
 
-    /** Whether the next call is a {@code status} that verifies a {@code take}. */
     boolean verifiesTake() {
         return next == Call.STATUS && takes > 0;
     }

@@ -34,7 +34,7 @@ public final class MasterAddresses {
     private final Supplier<Set<String>> nodes;
     private final long started;
 
-    /** Whether a VRRP daemon was ever seen. If so, this node is assumed to have a peer even after the daemon stops. */
+    /** Never reset, because this node is assumed to have a peer even after its VRRP daemon stops. */
     private boolean hasSeenVrrp;
 
     /**
@@ -68,7 +68,8 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // Trust a role from before this process started only if keepalived runs now: it may have been killed since.
+        // keepalived may have been killed while Weir was stopped. So trust a role that an earlier Weir process saved
+        // only if keepalived is running now.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

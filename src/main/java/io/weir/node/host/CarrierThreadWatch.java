@@ -50,7 +50,7 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // A deadlock blocks every carrier. If one is free, the task from check() was only waiting for CPU time.
+        // A deadlock blocks every carrier. If a carrier is free, the stall was only a lack of CPU time.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }

@@ -36,7 +36,7 @@ public final class EndpointProbes {
 
     private EndpointProbes() {}
 
-    /** Starts sending probes. Call this in the node's network namespace, before the event stream starts. */
+    /** Call this in the node's network namespace, before the event stream starts. */
     public static void start(Scheduler scheduler, FlowStream events) {
         scheduler.consume("probes", events.subscribeToProbes(CAPACITY), new EndpointProbes()::probe);
     }

@@ -80,7 +80,6 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, exposed));
     }
 
-    /** Whether clients on the interface {@code from} can reach the target directly through IP forwarding. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null

@@ -6,7 +6,7 @@ import java.util.List;
 /** One line of {@code weir doctor}: the result of a check, with advice unless the level is GOOD. */
 public record Finding(Level level, String text) {
 
-    /** The severity of a finding, with the most severe first. */
+    /** Ordered from the most severe to the least severe. */
     public enum Level {
         /** A fault that stops traffic. */
         PROBLEM("✗"),

@@ -29,7 +29,6 @@ final class Firewall {
     private static final String FIREWALLD = "inet firewalld ";
     private static final Pattern ZONE_CHAIN = Pattern.compile("filter_IN_(?!policy_)(.+)");
 
-    /** The hooks that a forwarded packet passes. */
     private static final Set<String> FORWARD_HOOKS =
             Set.of("ingress", "prerouting", "forward", "postrouting", "egress");
 
@@ -96,19 +95,18 @@ final class Firewall {
     }
 
     /**
-     * Whether a table may have the flag "dormant", which disables it. Some nft versions print that flag under a wrong
-     * name, so any unknown flag is treated as "dormant".
+     * The flag "dormant" disables a table. Some nft versions print that flag under a wrong name, so any unknown flag
+     * counts as "dormant".
      */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }
 
-    /** Whether any chain is attached to the hook. */
     boolean filters(String hook) {
         return baseChains.stream().anyMatch(chain -> chain.hook().equals(hook));
     }
 
-    /** Returns the chain that is certain to drop the packet, such as "inet filter input"; empty if there is none. */
+    /** Names a chain that is certain to drop the packet, such as "inet filter input". */
     Optional<String> dropping(FirewallPacket packet) {
         return baseChains.stream()
                 .filter(chain -> chain.hook().equals(packet.hook()) && chain.appliesTo(packet))
@@ -117,12 +115,12 @@ final class Firewall {
                 .findFirst();
     }
 
-    /** Whether firewalld manages a chain from {@link #dropping}, and so would discard a rule added with nft. */
+    /** A chain of firewalld needs different advice, because firewalld discards rules that were added with nft. */
     static boolean isFirewalld(String chain) {
         return chain.startsWith(FIREWALLD);
     }
 
-    /** Returns the zone of the packet's interface. The chain that selects it depends on the version of firewalld. */
+    /** Searches two chains, because versions of firewalld differ in the chain that maps interfaces to zones. */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())
@@ -134,7 +132,6 @@ final class Firewall {
                 .findFirst();
     }
 
-    /** Whether every chain on a forwarded packet's path is certain to accept the packet. */
     boolean passes(FirewallPacket packet) {
         return baseChains.stream()
                 .filter(chain -> FORWARD_HOOKS.contains(chain.hook()))

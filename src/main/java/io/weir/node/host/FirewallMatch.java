@@ -12,7 +12,6 @@ enum FirewallMatch {
     /** The expression is not supported, or depends on an unknown property of the packet. */
     MAYBE;
 
-    /** Three-valued logic: NO if either operand is NO, YES if both are YES, and otherwise MAYBE. */
     FirewallMatch and(FirewallMatch other) {
         return this == YES || other == NO ? other : this;
     }
@@ -48,7 +47,7 @@ enum FirewallMatch {
         return value.isEmpty() ? MAYBE : equal(value.get(), right);
     }
 
-    /** Returns the kind of an expression or a statement, which is the name of its only property. */
+    /** In nft's JSON, an expression or a statement has a single property, whose name gives the kind. */
     static String kindOf(JsonNode item) {
         return item.fieldNames().hasNext() ? item.fieldNames().next() : "";
     }

@@ -32,7 +32,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         UNSURE
     }
 
-    /** Evaluates the rules of a chain. {@code jumps} is the number of jump and goto statements that led to it. */
+    /** @param jumps the number of jump and goto statements that led to this chain */
     Outcome through(String chain, int jumps) {
         if (jumps > MAX_JUMPS) {
             return Outcome.UNSURE;
@@ -46,7 +46,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return Outcome.ENDED;
     }
 
-    /** Evaluates one rule. Returns empty if evaluation continues with the next rule. */
+    /** Returns empty if evaluation continues with the next rule. */
     private Optional<Outcome> apply(JsonNode rule, int jumps) {
         FirewallMatch matches = FirewallMatch.YES;
         for (JsonNode statement : rule.path("expr")) {
@@ -67,10 +67,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /**
-     * Whether a rule without a verdict may still stop the packet, as redirects and iptables extensions can. This
-     * matters only when the caller wants to prove that the packet is accepted.
-     */
+    /** Redirects and iptables extensions can stop a packet even though their rule has no verdict. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED

@@ -41,8 +41,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports each forwarding sysctl that is off. Only an attached interface makes {@code GET /ready} fail. A stacked
-     * device, such as a macvlan, does not, because the data path forwards most packets before they reach that device.
+     * Disabled forwarding on an attached interface makes {@code GET /ready} fail. On a stacked device, such as a
+     * macvlan, the fault is only reported, because most packets are forwarded before they reach that device.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -64,10 +64,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         return outages;
     }
 
-    /**
-     * Returns the first forwarding sysctl that is 0. For IPv6, {@code conf/all} is checked first, because writing it
-     * also sets the sysctl of every interface.
-     */
+    /** For IPv6, {@code conf/all} comes first, because writing it also sets the sysctl of every interface. */
     private Stream<String> disabledSysctl(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

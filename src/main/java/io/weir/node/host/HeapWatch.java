@@ -13,14 +13,12 @@ import java.time.Duration;
  */
 public final class HeapWatch {
 
-    /** No collection is started while the old generation is smaller than this. */
     private static final long MIN_BYTES = 32L << 20;
 
     private long bytesAfterLastGc;
 
     private HeapWatch() {}
 
-    /** Checks the size of the old generation every second, if the garbage collector has one. */
     public static void start(Scheduler scheduler) {
         HeapWatch watch = new HeapWatch();
         ManagementFactory.getMemoryPoolMXBeans().stream()

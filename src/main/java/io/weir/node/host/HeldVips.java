@@ -36,9 +36,9 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Describes each VIP of the pinned listeners that this host holds, as in "192.0.2.1 on eth0". If none is found
-     * because the maps are unreadable or a listener accepts any address, lists the VRRP instances in which this host is
-     * the master instead, as in "those of VI_1".
+     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0". The VIPs may be unknown, because the BPF maps
+     * are unreadable or a listener accepts any address. The result then names the VRRP instances in which this host is
+     * the master, as in "those of VI_1".
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -88,8 +88,8 @@ public final class HeldVips {
     }
 
     /**
-     * Whether any program has a VRRP socket in the calling thread's network namespace. The socket reveals keepalived
-     * even if Weir cannot see its process, because Weir runs as the service user or in a container.
+     * A VRRP socket reveals that keepalived runs in the calling thread's network namespace. The process itself may be
+     * invisible if Weir runs as the service user or in a container.
      */
     public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")
@@ -97,7 +97,6 @@ public final class HeldVips {
                 .anyMatch(VRRP_SOCKET.asPredicate());
     }
 
-    /** Finds a keepalived process that runs in the same network namespace as this process. */
     public static Optional<ProcessHandle> keepalived() {
         Optional<Path> here = namespace(ProcessHandle.current().pid());
         // Check the owner as well as the name, because any user can run a program called keepalived.

@@ -55,7 +55,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later)));
     }
 
-    /** Returns the addresses of the given interfaces. {@code links} maps interface indices to names. */
+    /** @param links the names of the interfaces to include, by interface index */
     static List<Held> heldBy(Map<Integer, String> links) {
         return OwnAddresses.held().stream()
                 .flatMap(own -> {

@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 public final class HostListeners {
     private HostListeners() {}
 
-    /** Returns the subnets of each Ethernet interface by interface name, excluding link-local subnets. */
     public static Map<String, Set<Cidr>> networks() {
         return HostAddresses.heldBy(HostAddresses.ethernetLinks()).stream()
                 .filter(held -> !held.address().isLinkLocal())
@@ -30,7 +29,6 @@ public final class HostListeners {
                         Held::interfaceName, Collectors.mapping(Held::network, Collectors.toSet())));
     }
 
-    /** Fills in the interfaces of all listeners. A proxy with several VIPs becomes one proxy per VIP. */
     public static Desired resolved(Desired desired) {
         return new Desired(resolved(desired.proxies().stream()).toList(), desired.settings());
     }
@@ -52,9 +50,9 @@ public final class HostListeners {
     }
 
     /**
-     * Merges the parts of each proxy that translates between IPv4 and IPv6. The parts come from {@link #resolved},
-     * which splits a proxy into one proxy per VIP. A translating proxy must be checked with all of its VIPs together.
-     * For example, its IPv4 VIP can be the NAT source address for the clients of its IPv6 VIP.
+     * {@link #resolved} splits a proxy into one proxy per VIP. This method undoes the split for proxies that translate
+     * between IPv4 and IPv6, because their VIPs must be checked together. For example, an IPv4 VIP can be the NAT
+     * source address for the clients of an IPv6 VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

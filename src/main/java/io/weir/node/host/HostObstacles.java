@@ -69,7 +69,7 @@ public final class HostObstacles {
                 .toList();
     }
 
-    /** Looks up the routes to the targets of some proxies. Each target costs a request to the kernel. */
+    /** Looks up only the routes that are needed, because each target costs a request to the kernel. */
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());
@@ -83,7 +83,6 @@ public final class HostObstacles {
         return host.of(services(_ -> true), paths, handlesReplies);
     }
 
-    /** Whether this host must act as a router for the proxy. */
     private static boolean isRouted(Proxy proxy) {
         return proxy.option(ProxyOption.MODE) == Mode.NAT;
     }
@@ -136,8 +135,8 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. Assumes that keepalived moves
-     * the source NAT addresses, as it will once it has loaded its new configuration.
+     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. keepalived has not loaded its
+     * new configuration yet, so this method assumes that the source NAT addresses will move with the VIPs.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();
@@ -164,7 +163,6 @@ public final class HostObstacles {
         return describe(() -> new HostObstacles(snapshot).obstaclesAndRisks(attached(snapshot)::contains));
     }
 
-    /** Runs a check, and returns the text of each finding. If the check fails, returns one line with the error. */
     public static List<String> describe(Supplier<List<Finding>> check) {
         try {
             return Finding.texts(check.get());

@@ -28,12 +28,12 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to look for new targets, whose reply interfaces the engine must attach. A short delay is harmless,
-     * because until then the data path translates the replies as they leave this host (TC egress).
+     * The engine must attach the data path to the interface on which a new target replies. A short delay is harmless,
+     * because until then the TC egress program translates the replies as they leave this host.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
-    /** How often to poll interfaces. Some changes, such as another tool's XDP program, cause no kernel event. */
+    /** Interfaces are also polled, because the kernel sends no event when another tool attaches an XDP program. */
     private static final int INTERFACE_POLL_SECONDS = 30;
 
     /** Network changes come in bursts, so all changes within this many milliseconds are handled together. */
@@ -60,7 +60,7 @@ public final class HostWatch implements AutoCloseable {
         this.reported = reported;
     }
 
-    /** Starts watching. First reports the routes to these targets, so that the engine knows where replies arrive. */
+    /** Reports the routes to these targets before returning, so that the engine knows where replies arrive. */
     public HostWatch start(Set<Endpoint> targets) {
         initialTargets = targets;
         try {
@@ -85,7 +85,6 @@ public final class HostWatch implements AutoCloseable {
         return watch("addresses", Duration.ofNanos(1), addressChanges, task);
     }
 
-    /** Runs {@code task} after a link or a route has changed, at most twice a second. */
     public HostWatch onRouteChange(Runnable task) {
         return watch("routes", Duration.ofMillis(500), routeChanges, task);
     }
@@ -99,10 +98,7 @@ public final class HostWatch implements AutoCloseable {
         return this;
     }
 
-    /**
-     * Reports the interfaces and routes to the engine. A failed report is retried within a second. It can fail if an
-     * interface disappears during the lookup, or if no file descriptor is free.
-     */
+    /** A report can fail if an interface disappears during the lookup, or if no file descriptor is free. */
     private synchronized void reportAll() {
         try {
             mustRetry = false;
@@ -140,9 +136,9 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", where the
-     * replies arrive for flows that this node takes over from a peer. Targets such as 127.0.0.1 are omitted, because no
-     * peer can have a flow to them.
+     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", because its
+     * replies arrive there after this node takes over a flow from a peer. Targets such as 127.0.0.1 are omitted,
+     * because no peer can have a flow to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
@@ -154,7 +150,6 @@ public final class HostWatch implements AutoCloseable {
         return paths;
     }
 
-    /** The engine's targets, or the initial targets until the engine has a configuration. */
     private Set<Endpoint> targets() {
         Snapshot snapshot = engine.snapshot();
         return snapshot.settings().isEmpty()

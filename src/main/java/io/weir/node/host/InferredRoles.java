@@ -36,10 +36,7 @@ public final class InferredRoles implements VipWatch.Inference {
         return Optional.of(roles);
     }
 
-    /**
-     * Finds the keepalived configuration file that mentions this FIFO. Tries the files on the command lines of running
-     * keepalived processes first. Weir may be unable to see those processes, so it also tries the default path.
-     */
+    /** Also tries keepalived's default configuration file, because Weir may be unable to see keepalived's process. */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<Path> named = ProcessHandle.allProcesses()
                 .flatMap(process -> keepalived(process.pid()))
@@ -52,7 +49,6 @@ public final class InferredRoles implements VipWatch.Inference {
                 .findFirst();
     }
 
-    /** Returns the command line of a process if the process is keepalived and runs as a trusted user. */
     private static Stream<List<String>> keepalived(long pid) {
         List<String> words =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));

@@ -12,7 +12,7 @@ import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An address on which the Weir process listens, with its section (such as {@code :metrics}) and keys in the file. */
+/** An address on which the Weir process listens, with the configuration section and keys that set the address. */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
     public static List<ListeningAddress> of(ControlPlane control) {
@@ -38,12 +38,11 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return canBind(0);
     }
 
-    /** Whether this process could bind the address and port now. */
     public boolean isFree() {
         return canBind(port);
     }
 
-    /** Tries to bind. The test socket does not listen and has SO_REUSEADDR, so it never blocks a real server. */
+    /** The test socket does not listen and has SO_REUSEADDR, so it never blocks a real server. */
     private boolean canBind(int localPort) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

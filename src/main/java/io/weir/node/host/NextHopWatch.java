@@ -43,7 +43,7 @@ public final class NextHopWatch implements AutoCloseable {
         this.neighbours = new NextHopNeighbours(pinPath);
     }
 
-    /** Starts the background task. Routes are not scanned until {@link #changed} is first called. */
+    /** Routes are not scanned until {@link #changed} is first called. */
     public NextHopWatch start() {
         scheduler.loop("next-hops", this::awaitAndScan);
         return this;
@@ -82,7 +82,6 @@ public final class NextHopWatch implements AutoCloseable {
         }
     }
 
-    /** Stops the background task. The kernel continues to refresh the neighbour entries on its own. */
     @Override
     public void close() {
         scheduler.close();

@@ -28,7 +28,6 @@ final class NextHops {
 
     private record Lookup(int table, IpAddress target) {}
 
-    /** The best route to a target so far: the longest prefix, then the lowest metric. */
     private record Best(int prefixLength, int priority, List<Hop> hops) {
 
         /** Returns the better route. Equal routes are merged, as Linux lists each IPv6 multipath hop separately. */
@@ -54,7 +53,7 @@ final class NextHops {
         }
     }
 
-    /** Adds a route. The order of the routes does not matter. */
+    /** The order of the routes does not matter. */
     void add(Route route) {
         for (Hop hop : route.hops()) {
             if (hop.gateway().length > 0) {
@@ -75,7 +74,7 @@ final class NextHops {
         }
     }
 
-    /** Returns all next hops. Call this after all routes have been added. */
+    /** Call this after all routes have been added. */
     Set<NextHop> all() {
         Set<NextHop> all = new HashSet<>(found);
         bestRoutes.forEach((lookup, best) -> best.hops().stream()

@@ -36,7 +36,7 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** Whether the firewall filters forwarded packets. If it does not, {@link #of} needs no paths. */
+    /** If this is false, callers can skip the route lookups and pass no paths to {@link #of}. */
     boolean mayDropReplies() {
         return firewall.filter(rules -> rules.filters("forward")).isPresent();
     }
@@ -69,13 +69,12 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return found.stream().limit(MAX_FINDINGS).map(Finding::problem).toList();
     }
 
-    /** Returns a finding if the firewall drops the connections from peers that arrive on this interface. */
     public Optional<Finding> ofPeers(String from, Family family, int port) {
         return droppedInput("connections from peers", FirewallPacket.input(family, "tcp", from, Optional.of(port)))
                 .map(Finding::problem);
     }
 
-    /** Reports a firewall that drops VRRP advertisements. Without them, two nodes would take the same VIPs. */
+    /** If the firewall drops VRRP advertisements, two nodes take the same VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput("VRRP adverts", FirewallPacket.input(family, "vrrp", from, Optional.empty()))
                 .map(Finding::problem);
@@ -93,7 +92,6 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
                 .map(chain -> advice(chain, traffic, "them", packet, port));
     }
 
-    /** Checks the packets from clients on the interface {@code from} to a target on this host. */
     private Optional<String> droppedRequests(Listen listen, String from, Endpoint target) {
         Family family = target.address().family();
         // Packets for ::1 reach the firewall on lo, because the data path redirects them there.
@@ -103,7 +101,7 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return dropped(listen, target, traffic, protocol -> FirewallPacket.input(family, protocol, via, port));
     }
 
-    /** Checks a remote target's replies. The requests bypass conntrack, so conntrack marks TCP replies as invalid. */
+    /** Conntrack marks a remote target's TCP replies as invalid, because the requests bypassed conntrack. */
     private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
         Family family = target.address().family();
         Optional<Integer> port = Optional.of(target.orPort(listen.port()).port());

@@ -68,7 +68,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** The id of the process that has the lock; empty if none has it. */
+    /** Returns the PID of the process that holds the lock. */
     public static Optional<Long> holder(Path pinPath) {
         try {
             return FILE.holder(position(pinPath));

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 public record PinOwnership(Path path, PinLock lock, boolean isAdopted) {
 
-    /** Whether the pin directory is missing or empty. Root may create an empty one before the service starts. */
+    /** An existing directory does not imply a data path: root may create an empty one before the service starts. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -25,12 +25,11 @@ public record PinOwnership(Path path, PinLock lock, boolean isAdopted) {
         }
     }
 
-    /** Locks the pin directory. Throws IllegalStateException if another node uses it. */
+    /** @throws IllegalStateException if another node uses the pin directory */
     public static PinOwnership acquire(Path path) {
         return new PinOwnership(path, PinLock.acquire(path), !isEmpty(path));
     }
 
-    /** Unlocks the pin directory. The data path keeps forwarding, unless {@code detach} is true. */
     public void release(boolean detach) {
         try {
             if (detach && Files.exists(path)) {
@@ -41,7 +40,6 @@ public record PinOwnership(Path path, PinLock lock, boolean isAdopted) {
         }
     }
 
-    /** Unlocks the pin directory after a failed start. Removes the data path if this start created it. */
     public void undoStart() {
         release(!isAdopted);
     }

@@ -26,7 +26,7 @@ public final class ReadyFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** No event signals the end of the first sync, and this host can take no VIP until a poll has seen it. */
+    /** Short, because this host can take no VIP until a poll notices that the first sync with the peers has ended. */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(20);
 
     private static final String READY = "ready";
@@ -76,7 +76,6 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** Sleeps, then updates the ready file. An error leaves the file unchanged. Repeated errors are logged once. */
     private void sleepAndUpdate() throws InterruptedException {
         Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
         try {
@@ -123,7 +122,6 @@ public final class ReadyFile implements AutoCloseable {
         return behind;
     }
 
-    /** Stops updating the file, but does not remove it. */
     @Override
     public void close() {
         scheduler.close();

@@ -34,7 +34,6 @@ public final class RoutedAddresses {
         }
     }
 
-    /** Replaces the list. An empty list removes the file. */
     public void write(List<String> addresses) {
         if (addresses.isEmpty()) {
             file.remove();

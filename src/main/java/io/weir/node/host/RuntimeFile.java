@@ -59,7 +59,6 @@ public enum RuntimeFile {
         return new LineFile(path, permissions, maxMegabytes << 20);
     }
 
-    /** Removes the files that describe a data path, after it has been detached. */
     public static void removeAfterDetach(Path pinPath) {
         Stream.of(READY, VIPS, CONFIG_PROBLEMS, HEALTH, RUNNING_REVISION, HELD_VIPS, ROUTED)
                 .forEach(file -> file.of(pinPath).remove());

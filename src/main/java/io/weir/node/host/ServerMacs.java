@@ -51,7 +51,6 @@ public final class ServerMacs {
         return servers;
     }
 
-    /** Writes the servers' MAC addresses to the data path. Does nothing until a configuration has been applied. */
     public synchronized void update(Snapshot snapshot) {
         if (snapshot.settings().isEmpty()) {
             return;

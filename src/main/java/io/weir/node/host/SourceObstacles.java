@@ -37,7 +37,6 @@ record SourceObstacles(
     /** If a proxy listens on more ports than this, its VIP has too few free ports to be a source NAT address. */
     private static final int MAX_PORTS = 32_768;
 
-    /** Returns the problems that stop traffic. */
     Stream<Finding> problems(Predicate<String> handlesReplies) {
         Stream<String> unattached = targets.stream()
                 .filter(target -> proxy.translatesSource() && paths.containsKey(target))
@@ -52,10 +51,7 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::problem));
     }
 
-    /**
-     * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
-     * target also has the VIP, so the target drops these packets as spoofed.
-     */
+    /** In direct server return, the targets also have the VIP. So a target drops packets from the VIP as spoofed. */
     private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent() && isRouteSource(vip))
@@ -65,8 +61,8 @@ record SourceObstacles(
     }
 
     /**
-     * Finds tunnel source addresses that this host does not have. Tunnel packets from such an address may be filtered,
-     * and ICMP errors for them are lost. Health checks would not notice, because they use the host's own address.
+     * If this host lacks a tunnel's source address, the tunnel's packets may be filtered and ICMP errors are lost.
+     * Health checks would not notice, because they use the host's own address.
      */
     private Stream<String> foreignTunnelSources() {
         return proxy.sourceAddresses(settings).stream()
@@ -76,8 +72,8 @@ record SourceObstacles(
     }
 
     /**
-     * Finds targets that are behind a router, although direct server return is set to rewrite only the MAC address. The
-     * destination IP address stays the VIP, so the router would send the packets back to the load balancer.
+     * Direct server return without a tunnel rewrites only the MAC address. The destination IP address stays the VIP, so
+     * a router would send the packets back to the load balancer.
      */
     private Stream<String> offLink() {
         boolean isByMac = proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC));
@@ -90,10 +86,6 @@ record SourceObstacles(
                 "is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
-    /**
-     * Reports a target whose address is in {@code :source-networks}. These networks are meant for source NAT addresses,
-     * so every load balancer announces them by BGP. Routers would send packets for the target to the load balancers.
-     */
     private Stream<String> inSourceNetwork() {
         return reportFirstTarget(
                 target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()),
@@ -202,14 +194,12 @@ record SourceObstacles(
                         + " would leave the host: ip address add " + Cidr.of(address) + " dev lo");
     }
 
-    /** Whether the kernel uses this source address to reach any of the targets. */
     private boolean isRouteSource(IpAddress address) {
         return targets.stream()
                 .flatMap(target -> routes.apply(target).stream())
                 .anyMatch(route -> route.source().equals(address));
     }
 
-    /** Warns if clients share a subnet with a target, which would reply to them directly and bypass the NAT. */
     private Optional<String> missingHairpin() {
         return targets.stream()
                 .filter(target -> !proxy.translatesSource()

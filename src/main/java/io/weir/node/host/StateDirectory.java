@@ -9,8 +9,7 @@ public final class StateDirectory {
     private StateDirectory() {}
 
     /**
-     * Returns the path of a state file. Several nodes can run on one host, each with its own BPF pin path. To keep
-     * their files apart, a hash of the pin path is appended to the file name, unless the pin path is the default.
+     * Several nodes can run on one host, each with its own BPF pin path. A hash of that path keeps their files apart.
      */
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));

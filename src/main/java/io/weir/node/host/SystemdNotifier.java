@@ -74,7 +74,7 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Returns the status text. On failure, returns the last text sent, so that the watchdog messages continue. */
+    /** Never throws, because the watchdog messages must continue. */
     private String statusText() {
         try {
             return status.get();
@@ -105,7 +105,6 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Sends a message to systemd, and appends the status text if it has changed. */
     private void send(String message) {
         sending.lock();
         try {

@@ -54,7 +54,7 @@ public final class VipFile {
                 .toList();
     }
 
-    /** Returns the sorted VIPs and source addresses that can move between hosts. Omits the nodes' fixed addresses. */
+    /** Returns the addresses that can move between hosts. {@code nodes} has the cluster nodes' fixed addresses. */
     public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

@@ -21,7 +21,7 @@ public final class WarmUp {
         }
     }
 
-    /** Waits for the initialization. Call this before creating a logger, or SLF4J may warn that it is not ready. */
+    /** Call this before creating a logger, or SLF4J may warn that it is not ready. */
     public void await() {
         Interrupts.await(thread::join);
     }

@@ -71,8 +71,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number: those on no interface of this host. If this node is the
-     * master of any VRRP instance, VIPs outside the local subnets are omitted, as they may be routed here.
+     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets may be routed to a
+     * master without being assigned to it. So such a VIP is omitted if this node is the master of any VRRP instance.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

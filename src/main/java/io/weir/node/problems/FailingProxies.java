@@ -44,7 +44,10 @@ public final class FailingProxies {
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** Failed connections that began longer ago are ignored. After a timeout, {@code :syn-timeout-sec} is added. */
+    /**
+     * Older failures are ignored. Age counts from the start of the connection, so the limit for a connection that timed
+     * out is longer by {@code :syn-timeout-sec}.
+     */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
     /** Reading the counters is slow, so the pause between reads grows with their number: 8 s for 16,000 targets. */
@@ -119,8 +122,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Forgets a proxy's failures if this host has lost the VIP, because no successful connection will come to clear the
-     * warning. Watches the host's addresses, because the node may not know its VRRP roles.
+     * After this host loses a VIP, no successful connection will arrive to clear the warning. The loss is detected from
+     * the host's addresses, because the node may not know its VRRP roles.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

@@ -43,7 +43,7 @@ public final class MissingVips {
     private final LineFile file;
     private final Map<IpAddress, Holding> held = new TreeMap<>();
 
-    /** Whether a VRRP daemon was ever seen. If so, this host is assumed to have a peer even after the daemon stops. */
+    /** Never reset, because this host is assumed to have a peer even after its VRRP daemon stops. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
@@ -141,7 +141,6 @@ public final class MissingVips {
         return outages;
     }
 
-    /** Returns a warning if keepalived has died and the last role that it reported was master or backup. */
     public Optional<String> staleRoles() {
         return Optional.of("keepalived has exited without reporting it, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")

@@ -38,7 +38,6 @@ public final class OutageWatch {
     /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    /** A problem, first detected at {@code first} (nanoseconds). {@code hasBegun} means that it was reported. */
     private record Seen(Outage outage, long first, boolean hasBegun) {}
 
     /** @param clock the time in nanoseconds */
@@ -78,7 +77,7 @@ public final class OutageWatch {
                 .toList();
     }
 
-    /** Polls all detectors now. If a detector throws an exception, its previous problems are kept. */
+    /** If a detector throws, the problems from its last successful poll are kept. */
     public synchronized void poll() {
         List<Seen> present = new ArrayList<>();
         sources.forEach((kind, source) -> {

@@ -21,7 +21,6 @@ public final class PortShortage {
         this.counts = counts;
     }
 
-    /** @param now the time in milliseconds */
     public Optional<String> find(Snapshot snapshot, long now) {
         if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
             return Optional.empty();

@@ -50,7 +50,7 @@ final class ProxyGroups {
     private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
-    // Each group maps a target's index in the data path to its pool member.
+    // In the next three fields, a group is a map from a target's data path index to the target's pool member.
     private final Map<Integer, Member> defaultGroup;
     private final Map<Cidr, Map<Integer, Member>> bySource = new HashMap<>();
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();
@@ -117,12 +117,10 @@ final class ProxyGroups {
         return proxy().algorithm(settings());
     }
 
-    /** Whether {@code other} has the same targets, effective weights and data path indices. */
     boolean hasSameTargets(ProxyGroups other) {
         return pools.keySet().equals(other.pools.keySet()) && indices.equals(other.indices);
     }
 
-    /** Returns a message about the first target that has a temporary weight, for example during slow start. */
     Optional<String> temporaryWeight() {
         return status.allTargets()
                 .filter(target -> target.reason() instanceof Reason.Recovering
@@ -151,7 +149,6 @@ final class ProxyGroups {
         return found;
     }
 
-    /** Visits this node's open TCP connections to the pools' targets. */
     private void walk(TrackedFlows flows, BiConsumer<Member, Flow> visitor) {
         flows.walk(tracked -> {
             Flow flow = tracked.flow();

@@ -44,7 +44,7 @@ final class Rebalance implements RunningRebalance {
     private final StopConditions stopConditions;
     private final List<String> notes;
 
-    /** The sets of targets whose connections were unevenly spread when this rebalance began. */
+    /** The pools that were unbalanced when this rebalance began. */
     private final List<TargetPool> unbalanced;
 
     /** The targets of all unbalanced pools. Each array of per-target counts has the same order as this list. */

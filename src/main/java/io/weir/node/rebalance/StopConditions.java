@@ -22,7 +22,6 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         this(node, groups, node.role().get(), Set.copyOf(node.counts().failures()));
     }
 
-    /** Describes a change that has made the plan obsolete, or else a failed connection. */
     Optional<String> reason() {
         State state = node.engine().state();
         Optional<ProxyGroups> current = node.engine()

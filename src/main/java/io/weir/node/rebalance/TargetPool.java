@@ -69,7 +69,6 @@ final class TargetPool {
         return imbalance(0).isWithin(Imbalance.TOLERANCE_PERCENT);
     }
 
-    /** Whether all clients that were reset have reconnected, or every target has its share of connections. */
     boolean isSettled() {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
@@ -79,23 +78,21 @@ final class TargetPool {
         return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
     }
 
-    /** How many connections to reset now on each target: its {@link #surplus}, at most the resets still planned. */
     IntStream resettable() {
         int[] surplus = surplus().toArray();
         return IntStream.range(0, surplus.length)
                 .map(i -> Math.min(surplus[i], members.get(i).planned - members.get(i).reset));
     }
 
-    /** Sets {@link #preferred} to the targets that currently have fewer connections than their share. */
     void updatePreferred(boolean isLeastConnections) {
         int[] steering = imbalance(absent()).steering(isLeastConnections);
         Map<Endpoint, Integer> next = IntStream.range(0, steering.length)
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // While the same targets are underloaded, keep the weights, to avoid rebuilding the lookup table. With least
-        // connections, these are the normal weights. Otherwise a weight is the number of connections that a target
-        // lacks. New connections arrive in proportion to these numbers, so their ratios stay correct.
+        // New weights need a new lookup table, so keep the old weights while the same targets are underloaded. The old
+        // weights stay correct, because each target's deficit shrinks in proportion to its weight. With least
+        // connections, the weights do not depend on the deficits at all.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -113,10 +113,7 @@ public final class KeepalivedFile {
                 .toList();
     }
 
-    /**
-     * Whether keepalived puts the address on the VRRP instance's macvlan. The instance must have use_vmac. The address
-     * must be on the instance's interface, and of the same family as the instance's first address.
-     */
+    /** With use_vmac, keepalived creates a macvlan for the VRRP instance, but puts only some addresses on it. */
     private boolean hasVirtualMac(IpAddress address, String instance) {
         boolean isOfItsFamily = instances.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(instance))
@@ -167,7 +164,7 @@ public final class KeepalivedFile {
         }
     }
 
-    /** Stores a keyword with its value. A leading {@code @host}, which limits a line to one host, is ignored. */
+    /** In keepalived.conf, a leading {@code @host} limits a line to one host. This method skips that prefix. */
     private void putKeyword(String instance, List<String> words) {
         int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
         keywords.computeIfAbsent(instance, _ -> new HashMap<>())

@@ -58,7 +58,6 @@ final class NotifyFifo implements AutoCloseable {
         scheduler.every("vrrp", POLL_INTERVAL, this::read).every("vrrp-watch", POLL_INTERVAL, this::poll);
     }
 
-    /** Reads until an error occurs or this object is closed. */
     private void read() {
         while (!isClosed) {
             try (FileChannel channel = open()) {
@@ -73,7 +72,7 @@ final class NotifyFifo implements AutoCloseable {
         }
     }
 
-    /** Skips empty lines. Passes a long line on in pieces, to limit the memory use. */
+    /** Splits a long line into pieces, to limit the memory use. */
     private void readLines(FileChannel channel) throws IOException {
         ByteBuffer input = ByteBuffer.allocateDirect(4096);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -104,7 +103,6 @@ final class NotifyFifo implements AutoCloseable {
         return channel;
     }
 
-    /** Returns the FIFO's inode number; empty if the file does not exist. */
     private Optional<Object> inode() throws IOException {
         Path fifo = OwnFiles.placeFor(path);
         if (!Files.exists(fifo, LinkOption.NOFOLLOW_LINKS)) {
@@ -146,7 +144,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void recordError(IOException failed) {
-        // Java reports "?" for a user without a name. In that case, the chown command below shows "USER".
+        // Java reports "?" for a user without a name.
         String user = System.getProperty("user.name", "?").replace("?", "USER");
         String cause = failed instanceof AccessDeniedException
                 ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path
@@ -155,7 +153,6 @@ final class NotifyFifo implements AutoCloseable {
         trouble = Optional.of("cannot listen to keepalived at " + path + ": " + cause);
     }
 
-    /** Returns why the FIFO cannot be read; empty if it can. */
     Optional<String> trouble() {
         return trouble;
     }

@@ -54,7 +54,6 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<String> missingReports = Optional.empty();
     private boolean hasLoggedBadLine;
 
-    /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
 
         /**
@@ -83,7 +82,6 @@ public final class VipWatch implements AutoCloseable {
         fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
 
-    /** Reads the stored VRRP roles. A missing file counts as empty, and malformed lines are skipped. */
     public static Map<String, VipRole> lastKnown(LineFile file) {
         Map<String, VipRole> roles = new HashMap<>();
         for (String text : file.text().split("\n")) {
@@ -167,7 +165,7 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /** A restarted keepalived reports all its instances again, and its configuration may have changed. */
+    /** keepalived may restart with fewer VRRP instances. It then reports each instance that still exists. */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
             VipRole known = roles.get(instance);
@@ -175,7 +173,6 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /** Updates an instance's role, and returns the change. Ignores a new instance beyond {@link #MAX_INSTANCES}. */
     private Optional<VipNotice> update(String instance, Told reported) {
         long now = System.currentTimeMillis();
         VipRole before = roles.get(instance);
