@@ -28,9 +28,10 @@ public final class Announcements {
     public Announcements(Path pinPath) {
         // This node recognizes its own routes by their metric: a positive number hashed from the pin path.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
-        routes.all()
-                .forEach(route -> present.add(new Route(
-                        route.table(), new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength()))));
+        for (var route : routes.all()) {
+            Cidr prefix = new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength());
+            present.add(new Route(route.table(), prefix));
+        }
     }
 
     public List<Cidr> prefixes() {

@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A client for the control socket of BIRD 2 or 3. Each line of a response starts with a four-digit code or a space. The
@@ -169,15 +168,16 @@ public final class Bird {
 
     /** Extracts the BGP sessions, without their routes, from the output of {@code show protocols all}. */
     static List<Session> parse(String protocols) {
-        return Stream.of(PROTOCOL.split(protocols))
-                .flatMap(protocol -> field(protocol, "BGP state").stream()
-                        .map(state -> new Session(
-                                protocol.split("\\s", 2)[0],
-                                field(protocol, "Neighbor (?:address|range)").orElse(""),
-                                state.toLowerCase(Locale.ROOT),
-                                List.of(),
-                                field(protocol, "Last error").orElse(""))))
-                .toList();
+        List<Session> sessions = new ArrayList<>();
+        for (String protocol : PROTOCOL.split(protocols)) {
+            field(protocol, "BGP state").ifPresent(state -> {
+                String name = protocol.split("\\s", 2)[0];
+                String neighbor = field(protocol, "Neighbor (?:address|range)").orElse("");
+                String error = field(protocol, "Last error").orElse("");
+                sessions.add(new Session(name, neighbor, state.toLowerCase(Locale.ROOT), List.of(), error));
+            });
+        }
+        return sessions;
     }
 
     private static Optional<String> field(String protocol, String name) {

@@ -13,7 +13,7 @@ import java.time.Duration;
  */
 public final class HeapWatch {
 
-    private static final long MIN_BYTES = 32L << 20;
+    private static final long MIN_OLD_GENERATION_BYTES = 32L << 20;
 
     private long bytesAfterLastGc;
 
@@ -35,6 +35,6 @@ public final class HeapWatch {
     }
 
     static boolean isDue(long used, long bytesAfterLastGc) {
-        return used > MIN_BYTES && used > 2 * bytesAfterLastGc;
+        return used > MIN_OLD_GENERATION_BYTES && used > 2 * bytesAfterLastGc;
     }
 }

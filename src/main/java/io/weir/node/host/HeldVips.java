@@ -125,9 +125,8 @@ public final class HeldVips {
     static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)
-                .filter(file -> file.isUnderstood()
-                        && !file.followsWeir()
-                        && !file.instances().isEmpty())
-                .map(file -> file.instances().keySet());
+                .filter(file -> file.isUnderstood() && !file.followsWeir())
+                .map(file -> file.instances().keySet())
+                .filter(vips -> !vips.isEmpty());
     }
 }

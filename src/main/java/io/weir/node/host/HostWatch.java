@@ -143,10 +143,11 @@ public final class HostWatch implements AutoCloseable {
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
         Set<IpAddress> own = host.addresses();
-        targets.stream()
-                .filter(target ->
-                        own.contains(target.address()) && !target.address().isLoopback())
-                .forEach(target -> paths.putIfAbsent(target, Sysctls.LOOPBACK));
+        for (Endpoint target : targets) {
+            if (own.contains(target.address()) && !target.address().isLoopback()) {
+                paths.putIfAbsent(target, Sysctls.LOOPBACK);
+            }
+        }
         return paths;
     }
 

@@ -39,7 +39,7 @@ public final class InferredRoles implements VipWatch.Inference {
     /** Also tries keepalived's default configuration file, because Weir may be unable to see keepalived's process. */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<Path> named = ProcessHandle.allProcesses()
-                .flatMap(process -> keepalived(process.pid()))
+                .flatMap(process -> keepalivedCommandLine(process.pid()))
                 .map(KeepalivedFile::namedBy);
         return Stream.concat(named, Stream.of(KeepalivedFile.DEFAULT_PATH))
                 .distinct()
@@ -49,7 +49,7 @@ public final class InferredRoles implements VipWatch.Inference {
                 .findFirst();
     }
 
-    private static Stream<List<String>> keepalived(long pid) {
+    private static Stream<List<String>> keepalivedCommandLine(long pid) {
         List<String> words =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
         return words.getFirst().matches("(.*/)?keepalived") && Trust.isTrustedProcess(pid)

@@ -77,12 +77,10 @@ record SourceObstacles(
      */
     private Stream<String> offLink() {
         boolean isByMac = proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC));
+        Predicate<Endpoint> isBehindRouter = target ->
+                routes.apply(target).filter(route -> route.network().isEmpty()).isPresent();
         return reportFirstTarget(
-                target -> isByMac
-                        && target.zone().isEmpty()
-                        && routes.apply(target)
-                                .filter(route -> route.network().isEmpty())
-                                .isPresent(),
+                target -> isByMac && target.zone().isEmpty() && isBehindRouter.test(target),
                 "is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 

@@ -32,20 +32,15 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
         int header = ipHeaderBytes(source.family());
         ByteBuffer packet = ByteBuffer.allocate(header + TCP_BYTES);
         if (source.family() == Family.V4) { // the IPv4 header: RFC 791, section 3.1
-            packet.putInt(0x45 << 24 | packet.capacity())
-                    .putInt(0)
-                    .put(HOPS)
-                    .put(TCP)
-                    .putShort((short) 0);
+            packet.putInt(0x45 << 24 | packet.capacity()).putInt(0);
+            packet.put(HOPS).put(TCP).putShort((short) 0);
         } else { // the IPv6 header: RFC 8200, section 3
             packet.putInt(6 << 28).putShort((short) TCP_BYTES).put(TCP).put(HOPS);
         }
         int addresses = packet.position();
         packet.put(source.bytes()).put(destination.bytes());
-        packet.putShort((short) sourcePort)
-                .putShort((short) destinationPort)
-                .putInt(sequence)
-                .putInt(0);
+        packet.putShort((short) sourcePort).putShort((short) destinationPort);
+        packet.putInt(sequence).putInt(0);
         packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
         // The checksum covers a pseudo-header of protocol, length and addresses (RFC 9293, section 3.1).
         int sum = TCP + TCP_BYTES;

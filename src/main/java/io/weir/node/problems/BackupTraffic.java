@@ -61,12 +61,9 @@ public final class BackupTraffic {
         String cause = snapshot.settings().flatMap(Settings::addressHook).isPresent()
                 ? "the master's address hook has not moved the VIP; see 'weir status' on the master"
                 : "neighbours have kept its MAC address; set garp_master_refresh in keepalived's file on each node";
+        String text = "this backup carries traffic of the VIP %s, which would stop if this node stopped: %s";
         return lastTraffic.keySet().stream()
-                .map(vip -> new Outage(
-                        Kind.TRAFFIC_ON_BACKUP,
-                        vip.toString(),
-                        "this backup carries traffic of the VIP " + vip + ", which would stop if this node stopped: "
-                                + cause))
+                .map(vip -> new Outage(Kind.TRAFFIC_ON_BACKUP, vip.toString(), text.formatted(vip, cause)))
                 .toList();
     }
 

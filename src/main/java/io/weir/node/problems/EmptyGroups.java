@@ -72,11 +72,12 @@ public final class EmptyGroups {
         String name = proxy.proxy().name();
         SequencedMap<String, List<TargetStatus>> groups = new LinkedHashMap<>();
         groups.put(name, proxy.targets());
-        proxy.routes()
-                .forEach(route ->
-                        groups.put(name + " from " + route.route().source().text(), route.targets()));
-        proxy.sniRoutes()
-                .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
+        for (var route : proxy.routes()) {
+            groups.put(name + " from " + route.route().source().text(), route.targets());
+        }
+        for (var route : proxy.sniRoutes()) {
+            groups.put(name + " for " + route.route().hostname(), route.targets());
+        }
         groups.values().removeIf(group -> !hasNoUsableTarget(proxy, group));
         Map.Entry<String, List<TargetStatus>> first = groups.firstEntry();
         String where =

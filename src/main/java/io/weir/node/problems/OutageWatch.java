@@ -38,7 +38,7 @@ public final class OutageWatch {
     /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    private record Seen(Outage outage, long first, boolean hasBegun) {}
+    private record Seen(Outage outage, long sinceNanos, boolean isReported) {}
 
     /** @param clock the time in nanoseconds */
     public OutageWatch(LongSupplier clock) {
@@ -73,7 +73,7 @@ public final class OutageWatch {
         List<Seen> present = ongoing;
         long now = clock.getAsLong();
         return present.stream()
-                .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.first())))
+                .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.sinceNanos())))
                 .toList();
     }
 
@@ -86,7 +86,7 @@ public final class OutageWatch {
             } catch (RuntimeException failed) { // for example, too many open files
                 failures.write(more -> LOG.warn("cannot check for {}: {}{}", kind.word(), failed, more));
             }
-            source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
+            source.seen().values().stream().filter(Seen::isReported).forEach(present::add);
         });
         resultsOfPoll.forEach(Map::clear);
         ongoing = List.copyOf(present);
@@ -99,18 +99,21 @@ public final class OutageWatch {
         seen.clear();
         for (Outage outage : outages) {
             Seen earlier = before.getOrDefault(outage.subject(), new Seen(outage, now, false));
-            boolean hasBegun = now - earlier.first() >= outage.kind().patience().toNanos();
-            if (hasBegun && !earlier.hasBegun()) {
+            boolean isReported =
+                    now - earlier.sinceNanos() >= outage.kind().patience().toNanos();
+            if (isReported && !earlier.isReported()) {
                 LOG.warn("outage {}: {}", outage.kind().word(), outage.text());
             }
-            seen.put(outage.subject(), new Seen(outage, earlier.first(), hasBegun));
+            seen.put(outage.subject(), new Seen(outage, earlier.sinceNanos(), isReported));
         }
         before.keySet().removeAll(seen.keySet());
-        before.values().stream()
-                .filter(Seen::hasBegun)
-                .forEach(ended -> LOG.info(
-                        "outage {} is over after {} s",
-                        (ended.outage().kind().word() + " " + ended.outage().subject()).strip(),
-                        Duration.ofNanos(now - ended.first()).toSeconds()));
+        for (Seen ended : before.values()) {
+            if (ended.isReported()) {
+                String name =
+                        ended.outage().kind().word() + " " + ended.outage().subject();
+                long seconds = Duration.ofNanos(now - ended.sinceNanos()).toSeconds();
+                LOG.info("outage {} is over after {} s", name.strip(), seconds);
+            }
+        }
     }
 }

@@ -21,7 +21,7 @@ public final class PortShortage {
         this.counts = counts;
     }
 
-    public Optional<String> find(Snapshot snapshot, long now) {
+    public Optional<String> find(Snapshot snapshot, long nowMs) {
         if (snapshot.proxies().stream().noneMatch(status -> status.proxy().translatesSource())) {
             return Optional.empty();
         }
@@ -30,10 +30,10 @@ public final class PortShortage {
                 .mapToLong(DataPathCounts.Verdict::packets)
                 .sum();
         if (count > refused) {
-            reportUntil = now + REPORT_FOR_MS;
+            reportUntil = nowMs + REPORT_FOR_MS;
         }
         refused = count;
-        return now > reportUntil
+        return nowMs > reportUntil
                 ? Optional.empty()
                 : Optional.of("new connections are refused for lack of source ports" + busiestTarget(snapshot)
                         + ": add an address to :source-addresses; each gives a target " + counts.sourcePortsPerAddress()

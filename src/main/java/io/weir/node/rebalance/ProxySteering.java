@@ -56,8 +56,8 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
             }
             return Optional.empty();
         } catch (CompletionException refused) {
-            return Optional.of(String.valueOf(
-                    Optional.ofNullable(refused.getCause()).orElse(refused).getMessage()));
+            Throwable cause = Optional.ofNullable(refused.getCause()).orElse(refused);
+            return Optional.of(String.valueOf(cause.getMessage()));
         }
     }
 

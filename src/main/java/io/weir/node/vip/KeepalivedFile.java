@@ -99,6 +99,7 @@ public final class KeepalivedFile {
 
     /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
+        String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()
                 // A VIP with a virtual MAC normally needs no gratuitous ARP, because switches learn that MAC from the
                 // VRRP advertisements. But with vmac_xmit_base, the advertisements come from the real MAC.
@@ -107,8 +108,7 @@ public final class KeepalivedFile {
                 .map(Map.Entry::getValue)
                 .distinct()
                 .filter(instance -> value(instance, "garp_master_refresh")
-                        .or(() -> value("", "vrrp_garp_master_refresh"))
-                        .orElse("0")
+                        .orElse(globalRefresh)
                         .matches("0*"))
                 .toList();
     }
