@@ -100,7 +100,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         HeapWatch.start(scheduler);
         record.recordConfiguration(configuration().orElseThrow());
         record.recordOwnFile(request.desired());
-        saveClientLists();
+        saveClientListsForRestart();
         LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages.addSingle(Kind.CONFIG_UNSAVED, reload.unsaved()::warning);
         node.outages.afterPoll(outages -> recordConfigProblems(outages, problems));
@@ -112,7 +112,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
 
-    /** Waits for the first health checks, then notifies systemd. Another thread may stop the node meanwhile. */
+    /** Another thread may stop the node during this wait. */
     public void awaitReady() {
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
@@ -120,8 +120,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the allow and deny lists for the next start, unless they are stored in configuration revisions. */
-    private void saveClientLists() {
+    private void saveClientListsForRestart() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
                 .ifPresent(desired -> StoredClientLists.of(desired.settings().pinPath())
@@ -143,7 +142,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     private void reloadEnded() {
-        saveClientLists();
+        saveClientListsForRestart();
         node.outages.poll();
         systemd.ifPresent(SystemdNotifier::refresh);
     }
@@ -221,7 +220,6 @@ public final class Daemon implements Configurations, AutoCloseable {
         return node.shared.invite(source.orElseThrow().file());
     }
 
-    /** Returns the active configuration, which can differ from the file; empty if it is not known. */
     public Optional<Desired> configuration() {
         return node.status().desired();
     }
@@ -250,7 +248,6 @@ public final class Daemon implements Configurations, AutoCloseable {
                 .toList();
     }
 
-    /** Handles SIGHUP: reopens the log files, and requests a reload of the configuration without waiting for it. */
     public void onHangup() {
         node.statistics.reopenAccessLog();
         requests.request("SIGHUP");

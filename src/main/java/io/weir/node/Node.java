@@ -75,10 +75,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/**
- * A running Weir instance. The constructor starts its components from top to bottom, and {@link #close} stops them in
- * reverse order. Other classes of this package read the fields that hold the components.
- */
+/** A running Weir instance. The constructor starts the components, and {@link #close} stops them in reverse order. */
 public final class Node implements AutoCloseable {
 
     final Optional<ClusterService> clusterService;
@@ -104,7 +101,6 @@ public final class Node implements AutoCloseable {
     private final ReloadCounts reloads = new ReloadCounts(System.currentTimeMillis() / 1e3);
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** Starts a node inside another program, and waits for the first health checks. */
     public static Node startEmbedded(Desired desired) {
         Node node = start(desired, Optional.empty());
         node.probes.awaitFirstChecks();
@@ -220,7 +216,7 @@ public final class Node implements AutoCloseable {
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
-            // Add the service again, so that the node leaves the cluster before the parts of steps 2 to 4 are closed.
+            // Resources close in reverse order. Add the cluster again, so that the node leaves it early in a shutdown.
             resources.add(cluster, ClusterService::close);
         });
 
@@ -228,7 +224,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start(counts);
         NodeOutages.connect(this, pinPath, pins.isAdopted());
-        // A separate scheduler stops the polls first, because they read the other components and the BPF maps.
+        // The polls read the other components. So they get their own scheduler, which is closed first.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 
@@ -250,19 +246,16 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    /** Sends the discovered targets to the engine, and discards the latency histograms of removed targets at once. */
     private void discovered(Event.Discovered lists) {
         engine.report(lists);
         statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));
     }
 
-    /** Applies the settings that the engine does not handle: the access log and keepalived's notify FIFO. */
     private void applySettings(Settings settings) {
         statistics.accessLog(settings.control().accessLog());
         vips.listen(settings.control().vrrpNotifyFifo());
     }
 
-    /** Throws if attaching failed on all listener interfaces. Ignores interfaces that the operator has detached. */
     private void requireListening() {
         List<HookStatus> hooks = status().hooks().stream()
                 .filter(hook -> hook.purposes().contains(Purpose.LISTEN))
@@ -324,7 +317,6 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Stops the node and undoes its changes to the host. Called if the daemon fails after starting the node. */
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
             stop(resources, pins::undoStart);
@@ -339,7 +331,6 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Maps the data path's indexes to proxies and targets, using the engine's latest snapshot. */
     private record SnapshotLookup(Engine engine) implements IndexLookup {
 
         @Override

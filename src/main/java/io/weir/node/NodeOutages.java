@@ -82,7 +82,6 @@ final class NodeOutages {
                 : Optional.of("proxies with SNI routes accept no connection (" + names + "): " + refusal);
     }
 
-    /** Returns one problem per dead peer. If this node knows no peer at all, reports why it is alone instead. */
     private static List<Outage> deadPeers(Cluster peers) {
         ClusterStatus cluster = peers.status();
         List<Outage> dead = cluster.nodes().stream()

@@ -35,8 +35,7 @@ final class PoolServices implements AutoCloseable {
     private long lastRound;
     private long minPauseMs;
 
-    /** Whether any proxy uses the persistence table. Recomputed when the engine's snapshot changes. */
-    private boolean isUsed;
+    private boolean isPersistenceUsed;
 
     private long examinedGeneration = -1;
 
@@ -60,13 +59,13 @@ final class PoolServices implements AutoCloseable {
         Snapshot snapshot = engine.snapshot();
         if (snapshot.generation() != examinedGeneration) {
             examinedGeneration = snapshot.generation();
-            isUsed = snapshot.proxies().stream()
+            isPersistenceUsed = snapshot.proxies().stream()
                     .anyMatch(status -> status.proxy()
                             .option(ProxyOption.STORED_PERSISTENCE)
                             .isPresent());
         }
         long now = engine.now();
-        if (now - lastRound < Math.max(minPauseMs, isUsed ? ROUND_MS : IDLE_ROUND_MS)) {
+        if (now - lastRound < Math.max(minPauseMs, isPersistenceUsed ? ROUND_MS : IDLE_ROUND_MS)) {
             exchange.flush();
             return;
         }

@@ -45,7 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout of each step into standby: enough for a new peer to synchronize, and for 3 checks by keepalived. */
+    /** Limits each wait for standby. In this time, a new peer can synchronize and keepalived can run 3 checks. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -90,18 +90,16 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     synchronized void start() {
         VipFile.start(scheduler, pinPath, node::status, this::nodeAddresses);
-        ready = Optional.of(new ReadyFile(pinPath, node::status, this::starting, this::vipObstacle));
+        ready = Optional.of(new ReadyFile(pinPath, node::status, this::startupObstacle, this::vipObstacle));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);
         node.outages.poll();
     }
 
-    /** Returns what startup still waits for: the peers' state or the first health checks. Empty after startup. */
-    private Optional<String> starting() {
+    private Optional<String> startupObstacle() {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
 
-    /** Returns why this host must not take a VIP: standby, no IP forwarding, or no usable shared configuration. */
     private Optional<String> vipObstacle() {
         if (isStandby) {
             return Optional.of(StandbyFile.REASON);
@@ -196,7 +194,6 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 : bgp.trouble();
     }
 
-    /** Whether this host holds a VIP. Uses keepalived's reports, or the host's addresses if there are no reports. */
     private boolean hasVips() {
         Collection<VipRole> roles = node.vipRoles().values();
         HostAddresses host = HostAddresses.read();
@@ -240,7 +237,6 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages.poll();
     }
 
-    /** Polls until the supplier returns empty. After the timeout, returns the supplier's last result. */
     private static Optional<String> await(Supplier<Optional<String>> obstacle) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Optional<String> last = obstacle.get();

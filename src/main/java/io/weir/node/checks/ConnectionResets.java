@@ -44,7 +44,6 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** How many connections each failed or removed target had at the last check. An increase triggers another reset. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that still got new connections at the last check, because no target was healthy. */
@@ -56,12 +55,11 @@ public final class ConnectionResets {
         this.counts = counts;
     }
 
-    /** Waits up to a second for a change in the engine, and then resets the connections to failed targets. */
     public void awaitAndReset() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();
         Set<Integer> resetting = new HashSet<>();
-        Set<Integer> directReturn = new HashSet<>();
+        Set<Integer> dsrProxies = new HashSet<>();
         Set<Place> serving = new HashSet<>();
         Set<Place> healthy = new HashSet<>();
         Map<Place, Long> failed = new HashMap<>();
@@ -72,7 +70,7 @@ public final class ConnectionResets {
             }
             resetting.add(status.number());
             if (proxy.option(ProxyOption.MODE) == Mode.DSR) {
-                directReturn.add(status.number());
+                dsrProxies.add(status.number());
             }
             status.allTargets().filter(target -> target.endpoint().isPresent()).forEach(target -> {
                 Place place = new Place(status.number(), target.index());
@@ -91,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset a target's connections when the target fails, and again whenever their number rises. A failed target
-        // still gets new connections if no target is healthy. Those are reset only once it is no longer used that way.
+        // A rising count means that this node has taken over more connections, which need a reset too. But if no target
+        // is healthy, a failed target still gets new connections. Keep those while the target is serving.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);
@@ -101,7 +99,7 @@ public final class ConnectionResets {
             }
         });
         if (!due.isEmpty()) {
-            reset(due, directReturn);
+            reset(due, dsrProxies);
             countActive(due::contains, failed);
         }
         countsAtLastScan = failed;
@@ -116,19 +114,14 @@ public final class ConnectionResets {
         });
     }
 
-    /**
-     * Resets the established TCP connections to the given targets. With direct server return, also resets the
-     * connections that are already closing, because the server may still be sending after the client's FIN.
-     *
-     * @param directReturn the numbers of the proxies in {@code :dsr} mode
-     */
-    private void reset(Set<Place> places, Set<Integer> directReturn) {
+    /** With direct server return, closing connections are reset too: the server may still send after a FIN. */
+    private void reset(Set<Place> places, Set<Integer> dsrProxies) {
         List<Flow> ended = new ArrayList<>();
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
             if (flow.protocol() == Protocol.TCP
                     && (flow.state() == Flow.State.ESTABLISHED
-                            || directReturn.contains(tracked.proxy()) && !tracked.silent())
+                            || dsrProxies.contains(tracked.proxy()) && !tracked.silent())
                     && places.contains(new Place(tracked.proxy(), tracked.target()))) {
                 ended.add(flow);
             }

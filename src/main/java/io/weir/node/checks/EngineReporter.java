@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine tracks the targets to which this host has no route or link ("local faults"). Resend the failure if
-        // that set is outdated, because the cause has changed or a restart has cleared the set.
+        // A local fault means that this host has no route or link to the target. Resend the failure if the engine
+        // disagrees about that, which happens after a restart or when the cause of the failure changes.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

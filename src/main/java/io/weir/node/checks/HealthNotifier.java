@@ -62,10 +62,7 @@ public final class HealthNotifier {
         });
     }
 
-    /**
-     * Waits for a state change, and runs the {@code :notify} program for each target whose health has changed. If the
-     * program is slow, it may miss intermediate changes, but it always gets the latest state.
-     */
+    /** A slow {@code :notify} program may miss intermediate changes, but it always gets the latest state. */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();

@@ -101,10 +101,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /**
-     * Sets the targets' host names, which are then resolved periodically. The host names in source routes are not
-     * resolved periodically; their current addresses are only saved in the cache file.
-     */
+    /** Only the host names of targets are resolved periodically. Those of source routes are merely cached. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
         Map<String, Duration> hosts = refreshIntervals(desired);
@@ -121,7 +118,6 @@ final class NameLookups implements AutoCloseable {
         watch.keep(sources);
     }
 
-    /** The refresh interval of each name. If several targets share a name, the shortest of their intervals applies. */
     private static Map<String, Duration> refreshIntervals(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(Proxy::names)
@@ -138,7 +134,6 @@ final class NameLookups implements AutoCloseable {
         results.tell(name);
     }
 
-    /** Resolves all names again if /etc/hosts has changed. Call this about once a second. */
     void resolveIfHostsFileChanged() {
         Object present = resolver.localVersion();
         if (!present.equals(localVersion)) {
@@ -147,7 +142,6 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Returns the targets that the proxies' host names resolve to now, or resolved to earlier. */
     Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
         if (watch.statuses().isEmpty()) {
             return Set.of();
@@ -186,7 +180,6 @@ final class NameLookups implements AutoCloseable {
         return found;
     }
 
-    /** Looks up each host name that has no known address, and returns the names that still have none. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {

@@ -76,8 +76,6 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Updates the set of health checks to match the targets in the engine's snapshot.
-     *
      * @param remembered the targets from current and recent DNS answers, whose health status must be kept
      * @param shared the targets whose checks are assigned to peers
      */
@@ -111,7 +109,7 @@ final class TargetChecks implements AutoCloseable {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
                 .collect(Collectors.toSet()));
-        checkReported(results);
+        verifyNewPeerReports(results);
     }
 
     private boolean hasSameChecks(Snapshot snapshot, Settings settings) {
@@ -122,10 +120,7 @@ final class TargetChecks implements AutoCloseable {
                 && IntStream.range(0, after.size()).allMatch(i -> hasSameChecks(before.get(i), after.get(i), settings));
     }
 
-    /**
-     * Whether a proxy's health checks can be reused, because at most its weights have changed. If a proxy uses host
-     * names, any change of its status counts, because the names may have new addresses.
-     */
+    /** A checked proxy with host names gets new checks after any change, as the names may have new addresses. */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();
         Proxy proxy = after.proxy();
@@ -135,10 +130,7 @@ final class TargetChecks implements AutoCloseable {
         return proxy.names().findAny().isEmpty() && (old == proxy || isReweighted(old, proxy));
     }
 
-    /**
-     * Whether two proxies have the same settings, and the same targets and target checks in the same order. These are
-     * all the inputs of a {@link Probe}. Weights, target options and the routes' prefixes and names may differ.
-     */
+    /** Compares only the inputs of a {@link Probe}. Weights, target options and route conditions may differ. */
     static boolean isReweighted(Proxy before, Proxy after) {
         List<Target> earlier = before.targets().toList();
         List<Target> later = after.targets().toList();
@@ -205,8 +197,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Immediately checks the targets for which a peer has reported a new failure. */
-    private void checkReported(CheckResults results) {
+    private void verifyNewPeerReports(CheckResults results) {
         Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
         Set<ProxyTarget> fresh = new HashSet<>(failures.keySet());
         fresh.removeIf(target -> Objects.equals(failures.get(target), reported.get(target)));
@@ -259,7 +250,6 @@ final class TargetChecks implements AutoCloseable {
             }
         }
 
-        /** Returns a warning if the target's check connects to a listener of this node. */
         Optional<String> warning(ProxyTarget target, Probe probe) {
             Endpoint place = probe.place();
             return proxies.getOrDefault(place.address(), List.of()).stream()

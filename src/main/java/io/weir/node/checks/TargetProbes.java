@@ -2,7 +2,6 @@ package io.weir.node.checks;
 
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.cluster.facts.LocalChecks;
-import io.weir.engine.RefusedException;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -53,7 +52,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
-    /** For each target that peers check instead of this node, the IDs of those peers. */
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
     /**
@@ -75,12 +73,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         this.names = new NameLookups(engine, resolver, dnsCache, discovery);
     }
 
-    /**
-     * Resolves the host names in the initial configuration, then starts following configuration changes.
-     *
-     * @param optionalHosts host names whose failure to resolve does not prevent the start
-     * @throws RefusedException if neither DNS nor the cache file has an address for a required name
-     */
+    /** See {@link NameLookups#start} for {@code optionalHosts} and for the errors. */
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
         names.start(desired, optionalHosts);
         checks.prober.start();
@@ -99,7 +92,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         seen = next;
     }
 
-    /** Updates the health checks and DNS lookups. Synchronized, so that an old snapshot cannot override a new one. */
+    /** Synchronized, so that an old snapshot cannot override a new one. */
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
@@ -115,7 +108,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Describes why a starting node is still waiting for its first health check results. Empty once it has them. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -223,7 +215,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Runs a query about a target. If the result is empty, calls update() to pick up new targets, and retries. */
+    /** The query may miss a target that was just added, because updates run in the background. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

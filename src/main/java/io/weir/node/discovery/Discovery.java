@@ -74,7 +74,6 @@ public final class Discovery implements AutoCloseable {
     private volatile Map<String, String> problems = Map.of();
     private volatile Optional<String> storageError = Optional.empty();
 
-    /** The target lists that this process last saved to disk. Only {@link #store} uses this. */
     private Map<String, Listing> stored = Map.of();
 
     private record Configured(Map<String, Duration> sources, AddressRoom room) {}
@@ -117,7 +116,7 @@ public final class Discovery implements AutoCloseable {
                 sources, sources.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
     }
 
-    /** Like {@link #load}, for the first configuration. An unreadable source gets the previous process's list. */
+    /** Like {@link #load}, but an unreadable source gets the targets that were saved before the restart. */
     public Map<String, String> start(Desired desired) {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
@@ -172,7 +171,7 @@ public final class Discovery implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until the futures complete or the timeout passes. {@link #update} handles their results and errors. */
+    /** Ignores results and errors, because {@link #update} handles them. */
     private static void await(List<? extends CompletableFuture<?>> running, Duration timeout) {
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(_ -> null)
@@ -208,7 +207,6 @@ public final class Discovery implements AutoCloseable {
         update();
     }
 
-    /** Stops watching the sources that are no longer configured, and begins the reads that are due. */
     private synchronized List<CompletableFuture<Reading>> beginReading() {
         long now = clock.getAsLong();
         configured.sources().forEach((text, refresh) -> {
@@ -223,7 +221,6 @@ public final class Discovery implements AutoCloseable {
         return runningReads(watched.values());
     }
 
-    /** Collects the finished reads and DNS lookups. If any target list has changed, sends all lists to the engine. */
     private synchronized void update() {
         long now = clock.getAsLong();
         Map<String, Duration> listed = new HashMap<>();
@@ -269,7 +266,7 @@ public final class Discovery implements AutoCloseable {
         }
     }
 
-    /** Returns one problem for each configured source that cannot be read completely. Never blocks. */
+    /** Never blocks. */
     public List<Outage> outages() {
         return problems.entrySet().stream()
                 .filter(problem -> configured.sources().containsKey(problem.getKey()))

@@ -43,8 +43,7 @@ final class Entries {
                 .toList();
     }
 
-    /** Converts SRV records. {@code before} has the addresses of each host name before this DNS answer. */
-    static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> before) {
+    static List<Entry> ofServices(List<Service> services, Map<String, List<IpAddress>> previousAddresses) {
         List<Entry> entries = new ArrayList<>();
         int tier = 0;
         for (List<Service> samePriority : services.stream()
@@ -56,7 +55,7 @@ final class Entries {
                 // A DNS answer's additional section may be incomplete, for example without AAAA records for a host that
                 // had IPv6 addresses. The entry then has no addresses, so that the host name is looked up.
                 boolean hasAllFamilies = families(service.addresses())
-                        .containsAll(families(before.getOrDefault(service.host(), List.of())));
+                        .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 entries.add(new Entry(
                         Optional.of(service.host()),
                         hasAllFamilies ? service.addresses() : List.of(),

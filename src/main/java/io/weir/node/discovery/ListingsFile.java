@@ -42,7 +42,6 @@ final class ListingsFile {
         this.file = new LineFile(path, OwnFiles.FOR_ALL, MAX_BYTES);
     }
 
-    /** Returns the stored target list of each source. Ignores the whole file if it is damaged or has a newer format. */
     Map<String, Listing> read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElse(Map.of());
@@ -78,7 +77,7 @@ final class ListingsFile {
         return listings;
     }
 
-    /** Writes the target lists, or removes the file if there are none. Returns an error message on failure. */
+    /** Returns an error message on failure. */
     Optional<String> write(Map<String, Listing> listings) {
         if (listings.isEmpty()) {
             file.remove();

@@ -21,16 +21,13 @@ import java.util.function.Supplier;
  */
 final class PolledFile {
 
-    /** A file that is still being written after this many consecutive polls is reported as a problem. */
     static final int MAX_UNSETTLED = 25;
 
     final Path path;
 
-    /** The file's attributes at the last poll. */
-    private Map<String, Object> polled = Map.of();
+    private Map<String, Object> attributesAtPoll = Map.of();
 
-    /** The file's attributes when it was last read. */
-    private Map<String, Object> lastRead = Map.of();
+    private Map<String, Object> attributesAtRead = Map.of();
 
     private int unsettled;
 
@@ -45,23 +42,24 @@ final class PolledFile {
      * @param isDue whether to read it even if it has not changed
      */
     Reading poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
-        Map<String, Object> before = polled;
-        polled = attributes();
-        boolean isSettled =
-                isUrgent || polled.equals(before) || !before.equals(lastRead) && !isSameFile(before, polled);
+        Map<String, Object> before = attributesAtPoll;
+        attributesAtPoll = attributes();
+        boolean isSettled = isUrgent
+                || attributesAtPoll.equals(before)
+                || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);
         unsettled = isSettled ? 0 : unsettled + 1;
         if (unsettled >= MAX_UNSETTLED) {
             return new Reading.Failed(path + " is being written continuously: write a temporary file, and rename it");
         }
-        if (!isSettled || !isDue && polled.equals(lastRead)) {
+        if (!isSettled || !isDue && attributesAtPoll.equals(attributesAtRead)) {
             return new Reading.Skipped();
         }
         Reading reading = read(knownPorts.get());
         Map<String, Object> after = attributes();
-        if (isSameFile(polled, after) && !after.equals(polled)) {
+        if (isSameFile(attributesAtPoll, after) && !after.equals(attributesAtPoll)) {
             return new Reading.Skipped(); // the file was modified during the read
         }
-        lastRead = polled;
+        attributesAtRead = attributesAtPoll;
         return reading;
     }
 

@@ -76,10 +76,8 @@ final class WatchedSource {
     /** The inputs of the last call of {@link #resolve}. A call with the same inputs does not rebuild the list. */
     private List<Object> resolved = List.of();
 
-    /** The time since which a changed target list has been waiting for its new host names to resolve. */
-    private Optional<Long> waitingSince = Optional.empty();
+    private Optional<Long> awaitingNamesSince = Optional.empty();
 
-    /** The result of reading a source once. */
     sealed interface Reading {
 
         record Found(List<Entry> entries) implements Reading {}
@@ -107,12 +105,10 @@ final class WatchedSource {
         this.resolver = resolver;
     }
 
-    /** The targets in use; empty if the source has never been read. */
     Optional<Listing> listing() {
         return listing;
     }
 
-    /** Returns the source's current error message, with advice for the operator. */
     Optional<String> problem(long now) {
         return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
                 .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
@@ -167,7 +163,6 @@ final class WatchedSource {
         });
     }
 
-    /** Stores the result of the read that {@link #beginReading} started. Does nothing until that read has ended. */
     void finishReading() {
         running.filter(CompletableFuture::isDone).ifPresent(done -> {
             running = Optional.empty();
@@ -249,8 +244,8 @@ final class WatchedSource {
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()
                 .anyMatch(name -> name.isUnresolved() && name.lastError().isEmpty());
-        waitingSince = isPending ? Optional.of(waitingSince.orElse(now)) : Optional.empty();
-        return waitingSince.filter(since -> now - since < NEW_NAMES_MS).isPresent();
+        awaitingNamesSince = isPending ? Optional.of(awaitingNamesSince.orElse(now)) : Optional.empty();
+        return awaitingNamesSince.filter(since -> now - since < NEW_NAMES_MS).isPresent();
     }
 
     private Optional<String> lookupError(NameStatus name, boolean hasAddresses) {

@@ -51,7 +51,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** Set when an overflow drops the cursors above it. Later cursors above it are dropped too, to avoid gaps. */
+    /** The largest cursor that the last overflow kept. Adding a larger cursor would leave a gap in the order. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**

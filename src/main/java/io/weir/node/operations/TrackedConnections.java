@@ -227,8 +227,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // Reading only the keys is faster, but it also buffers timed-out flows, which next() must skip. A small
-            // buffer could fill up with such flows, which would force another scan.
+            // Reading only the keys is faster, but cannot filter out timed-out flows. So it needs a large buffer: a
+            // small one could fill up with such flows and force another scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

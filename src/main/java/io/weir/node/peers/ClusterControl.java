@@ -109,7 +109,6 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
 
-    /** Returns the addresses of nodes that are still joining. Omits dead members, which a sync does not wait for. */
     private List<PeerAddress> joining() {
         List<PeerAddress> joining = new ArrayList<>(service.membership().joining());
         service.membership().members().stream()
@@ -118,7 +117,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return joining;
     }
 
-    /** Reports which peers are in sync. Reads the members last, so that a peer that dies meanwhile counts as gone. */
+    /** Reads the member list last, so that a peer that dies during this call counts as gone. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();
@@ -126,7 +125,6 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 asked, service.membership().peers(), peer -> !withFacts.contains(peer) || !flows.isInSync(peer));
     }
 
-    /** Waits until the condition holds. Returns false if the deadline has passed. */
     private static boolean await(BooleanSupplier condition, long deadline) {
         Interrupts.await(() -> {
             while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {

@@ -58,7 +58,6 @@ public final class ClusterService implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Optional<ReplicationThread> flows = Optional.empty();
 
-    /** Supplies the number of this node's connections when flow replication is disabled. */
     private volatile LongSupplier unreplicatedFlows = () -> 0;
 
     private volatile Keyring keys;
@@ -125,7 +124,6 @@ public final class ClusterService implements AutoCloseable {
         return keys.size();
     }
 
-    /** Starts flow replication if it is enabled. Otherwise tells the peers that this node does not replicate. */
     public void replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
         if (settings.sharesFlows()) {
             Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
@@ -164,7 +162,6 @@ public final class ClusterService implements AutoCloseable {
         flows.ifPresent(thread -> thread.routed(moved));
     }
 
-    /** Returns a callback that tells replication about opened and closed flows; empty if replication is disabled. */
     public Optional<FlowStream.Observer> observer() {
         return flows.map(FlowEventAdapter::new);
     }
@@ -174,17 +171,15 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Compares flows with all peers. The future completes when that starts, or at once without replication. */
+    /** The future completes when the comparison with the peers has started, not when it ends. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
 
-    /** Queries the peers, and returns whether at least one of them can take the VIPs. */
     public boolean hasPeerInService() {
         return !askPeers().inService().isEmpty();
     }
 
-    /** Checks that the ready peers can take over all of this node's connections. Returns any obstacle. */
     public Optional<String> takeoverObstacle() {
         PeerReadiness peers = askPeers();
         return peers.inService().stream()
@@ -250,8 +245,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change. If the targets or proxies have changed, asks the peers to resend the flows that
-     * this node could not store earlier because their target or proxy was unknown.
+     * This node may have dropped replicated flows whose target or proxy was unknown. So after a configuration change,
+     * it asks the peers to resend them.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -268,7 +263,6 @@ public final class ClusterService implements AutoCloseable {
         return initialSync.behind();
     }
 
-    /** Returns an error message if this node may not join the cluster because an older node has the same name. */
     Optional<String> exclusion() {
         return membership
                 .olderNamesake()
@@ -331,7 +325,6 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Partitions the NAT source ports when a node joins, and passes membership events to API subscribers. */
     public void watchMembers(Scheduler tasks, KernelDataplane dataplane, Consumer<MemberNotice> listener) {
         tasks.consume("members", membership.subscribe(1024), event -> {
             if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {

@@ -144,7 +144,6 @@ final class Comparison implements AutoCloseable {
         return found;
     }
 
-    /** Returns how the peer's configuration differs from this node's, or empty if the peer does not respond. */
     private Optional<List<Change>> difference(NodeId peer) {
         CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
         String peerText = links.send(peer, new ConfigFrame.Show())

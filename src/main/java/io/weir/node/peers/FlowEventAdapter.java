@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // If Weir itself reset a TCP connection, the idle time shows the peers the cause: if it is at least the
-                // idle timeout, the reset came from :on-idle :reset and not from an operator.
+                // Weir itself may have reset the connection. Peers then need the idle time, to distinguish a reset by
+                // :on-idle :reset from a reset by an operator.
                 if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

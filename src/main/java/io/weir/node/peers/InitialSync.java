@@ -23,10 +23,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /**
-     * The last value of {@code progress}; each change restarts the timeout. The initial -1 makes the first poll count
-     * as a change, so the time that the data path takes to load is excluded.
-     */
+    /** Starts at -1, so that the first poll counts as progress and starts the timeout. */
     private long progressSeen = -1;
 
     private long progressAt;
@@ -52,7 +49,6 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Describes what the node is still waiting for; empty once the node is ready. */
     synchronized Optional<String> behind() {
         if (done) {
             return Optional.empty();

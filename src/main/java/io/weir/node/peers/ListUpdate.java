@@ -86,7 +86,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         }
     }
 
-    /** Whether the file was last changed before {@code time}. Uses ctime, as copying tools may preserve the mtime. */
+    /** Uses ctime, because copying tools may preserve the mtime. */
     private static boolean isOlder(Path file, long time) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;
@@ -95,7 +95,6 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         }
     }
 
-    /** Describes this update in one line, for {@code weir history}. */
     String summary() {
         if (changed.isEmpty()) {
             return "the lists in force are stored";

@@ -30,7 +30,7 @@ final class OrphanWait {
         this.query = query;
     }
 
-    /** Returns why the starting node must keep waiting for its peers, or empty if the wait is over. Does not block. */
+    /** Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();

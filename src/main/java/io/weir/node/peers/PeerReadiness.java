@@ -33,7 +33,6 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
         return new PeerReadiness(standings);
     }
 
-    /** The peers that can take the VIPs. */
     List<NodeId> inService() {
         return peers(standing -> !standing.isOut());
     }

@@ -68,7 +68,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         return byProxy;
     }
 
-    /** Adds the flows' targets to {@code targets}. Port 0 stands for a target that is configured without a port. */
+    /** Port 0 stands for a target that is configured without a port. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -88,7 +88,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(replicated.apply(freed));
     }
 
-    /** Sends the targets to the engine. Omits loopback and link-local addresses, whose meaning depends on the host. */
+    /** Omits loopback and link-local addresses, whose meaning depends on the host. */
     private void report(Set<Endpoint> targets) {
         Set<Endpoint> shared = new HashSet<>(targets);
         shared.removeIf(

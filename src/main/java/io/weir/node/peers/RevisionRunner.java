@@ -66,14 +66,10 @@ final class RevisionRunner implements Runner {
         this.files = start.files();
         this.running = start.revision();
         this.optionalHosts = start.optionalHosts();
-        running.ifPresent(revision -> record(revision, start.desired()));
+        running.ifPresent(revision -> saveForNextStart(revision, start.desired()));
     }
 
-    /**
-     * Saves what the next start needs: the running revision, its optional host names that do not resolve at present,
-     * and those allow and deny lists whose entries are not in the revision's text.
-     */
-    private void record(Revision revision, Desired desired) {
+    private void saveForNextStart(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
         StoredClientLists.of(desired.settings().pinPath()).write(unstored.values());
@@ -194,7 +190,7 @@ final class RevisionRunner implements Runner {
             running = Optional.of(revision);
             optionalHosts =
                     Stream.concat(optionalHosts.stream(), returning.stream()).collect(Collectors.toSet());
-            record(revision, desired);
+            saveForNextStart(revision, desired);
             Revision.Origin origin = revision.header().origin();
             LOG.info("revision {} by {} is active: {}", revision.header().number(), origin.author(), origin.note());
             Changes.between(before, desired).stream()

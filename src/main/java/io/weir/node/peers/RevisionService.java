@@ -43,8 +43,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
     private static final long STEP_MS = 100;
 
-    /** The author name that is recorded for an automatic rollback, after a change has failed on a node. */
-    private static final String AUTOMATIC = "(weir)";
+    private static final String AUTO_ROLLBACK_AUTHOR = "(weir)";
 
     private final RevisionRunner runner;
     private final RevisionTexts texts;
@@ -156,7 +155,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Result rollback(Optional<String> name, boolean isDryRun, int confirmSeconds) {
         return propose(isDryRun, () -> {
-            Revision earlier = read(name.or(() -> Optional.of(previous().id())));
+            Revision earlier =
+                    read(name.or(() -> Optional.of(defaultRollbackTarget().id())));
             String label = "revision " + earlier.header().number();
             Desired desired = runner.read(earlier.text(), label);
             Purpose purpose = view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.CHANGE;
@@ -164,12 +164,11 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Returns the default revision for a rollback. Throws if Weir has already undone the last change by itself. */
-    private Header previous() {
+    private Header defaultRollbackTarget() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
                 && (chain.getFirst().isByTimer()
-                        || chain.getFirst().origin().author().equals(AUTOMATIC))) {
+                        || chain.getFirst().origin().author().equals(AUTO_ROLLBACK_AUTHOR))) {
             throw refused("the last change was already rolled back: to go further, name a revision of 'weir history'");
         }
         return chain.stream()
@@ -225,7 +224,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private enum Purpose {
         CHANGE,
-        /** Confirms the newest revision, or restores a discarded one. This settles any conflict from a partition. */
+        /** Resolves the conflict after a network partition: confirms the newest revision or restores a lost one. */
         SETTLEMENT
     }
 
@@ -280,7 +279,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Result result(Agreement.Outcome outcome, Desired before, Request request, boolean isDryRun) {
         Header revision = outcome.revision();
-        if (!outcome.failures().isEmpty() && !revision.origin().author().equals(AUTOMATIC)) {
+        if (!outcome.failures().isEmpty() && !revision.origin().author().equals(AUTO_ROLLBACK_AUTHOR)) {
             view.history()
                     .get(revision.parent())
                     .filter(parent -> !parent.content().equals(revision.content()))
@@ -312,7 +311,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
      */
     private void revert(Header failed, Header parent, String failures) {
         try {
-            Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
+            Author.as(AUTO_ROLLBACK_AUTHOR, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
         } catch (RefusedException failure) {
             throw refused("revision " + failed.number() + " has failed on " + failures
                     + ", and reverting it has failed too: " + failure.getMessage());
@@ -332,7 +331,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
     }
 
-    /** Creates a revision that contains the changed allow and deny lists. */
     public Result replaceLists(ListUpdate lists) {
         return propose(false, () -> {
             requireChangeable();
@@ -350,7 +348,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Returns why this node must not take the VIPs, for example that it has no revision. Empty if it may take them. */
     public Optional<String> vipObstacle() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

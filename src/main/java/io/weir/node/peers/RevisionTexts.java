@@ -40,7 +40,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if a list is corrupt. A running node would not notice, as it skips lists with an unchanged checksum. */
+    /** The parser would miss a corrupt list, because it skips lists whose recorded checksum is unchanged. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
@@ -61,7 +61,6 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return StoredList.attach(patched, lists);
     }
 
-    /** Returns the text of the running revision, with new content for the given allow and deny lists. */
     String withLists(Map<Path, Prefixes> changed) {
         Map<Path, Prefixes> lists = StoredList.usedBy(runner.active());
         lists.replaceAll(changed::getOrDefault);

@@ -113,7 +113,6 @@ public final class SharedConfiguration implements AutoCloseable {
         }
     }
 
-    /** Returns the revision service; empty unless the settings have {@code :revisions true}. */
     public Optional<RevisionService> revisions() {
         return revisions;
     }
@@ -123,12 +122,10 @@ public final class SharedConfiguration implements AutoCloseable {
         return comparison.map(Comparison::differences).orElse(Map.of());
     }
 
-    /** Returns the VRRP roles that a live peer last reported; empty if they are unknown. */
     public List<String> rolesOf(NodeId peer) {
         return comparison.map(peers -> peers.rolesOf(peer)).orElse(List.of());
     }
 
-    /** Registers the detectors for configuration mismatches between nodes, and for problems with revisions. */
     public void addOutages(OutageWatch watch) {
         comparison.ifPresent(peers -> watch.add(Kind.CONFIG_DIFFERS, peers::differingConfigurations)
                 .add(Kind.TARGETS_DIFFER, peers::differingTargets));

@@ -28,7 +28,6 @@ public record StoredClientLists(Path file) {
         return new StoredClientLists(StateDirectory.file("lists", pinPath));
     }
 
-    /** Reads the saved lists. Returns an empty map if the file is missing or damaged. */
     public Map<Path, Prefixes> read() {
         Map<Path, Prefixes> lists = new TreeMap<>();
         try {

@@ -124,9 +124,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if {@code start} is older than the revision that the node ran last. If {@code record} does not name that
-     * revision, throws if a newer revision than {@code start} is damaged, because the node may have run it. Also throws
-     * if the record is unreadable and there is no revision to start with.
+     * Keeps the node from starting with an older revision than it ran last. If the last revision is unknown, a damaged
+     * newer revision also prevents the start, because the node may have run that revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -185,7 +184,6 @@ public record StoredRevisions(
                 .runnable();
     }
 
-    /** Returns a warning for each allow or deny list whose file differs from the copy stored in the revision. */
     public List<String> listWarnings() {
         List<String> warnings = new ArrayList<>();
         StoredList.usedBy(desired).forEach((file, stored) -> {

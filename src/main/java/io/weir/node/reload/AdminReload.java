@@ -34,7 +34,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return outcome(() -> dry ? reload.preview(reading.get()) : reload.runSent(reading));
     }
 
-    /** Refuses a configuration from the admin API if it changes the paths of files that this host reads or writes. */
+    /** A caller of the admin API must not choose which files this host reads or writes. */
     private Wanted withOwnFiles(Wanted wanted) {
         Settings own = reload.running().settings();
         Map<String, String> moved = own.revisions()

@@ -108,12 +108,7 @@ public final class ConfigWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads the file, and calls the listener if the content has changed. A file that is briefly missing during a rename
-     * does not count as a change.
-     *
-     * @return false if the file changed while it was read, so that it must be read again
-     */
+    /** Returns false if the file changed during the read. Ignores a missing file, as a rename may be under way. */
     private boolean checkContent() {
         Optional<ByteBuffer> now = content();
         if (changes.hasMore()) {

@@ -42,7 +42,6 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
     }
 
-    /** Reads the configuration, but not its allow and deny lists. Empty if it is invalid or not a regular file. */
     private static Optional<ConfigFile> withoutLists(Path file) {
         try {
             return Optional.of(file)

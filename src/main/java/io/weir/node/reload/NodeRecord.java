@@ -29,12 +29,10 @@ public final class NodeRecord {
 
     private NodeRecord() {}
 
-    /** Returns the path of the node record. It is in the same directory as the node's {@link ReloadRecord}. */
     static Path pathFor(Path reloadRecord) {
         return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
     }
 
-    /** Records which configuration file a node runs, if any. A write error is only logged. */
     public static void write(Optional<Path> source, NodeLocation node) {
         AdminApi admin = node.adminApi();
         Properties values = new Properties();
@@ -77,7 +75,6 @@ public final class NodeRecord {
                 .or(() -> written);
     }
 
-    /** Finds the running node that was started with this configuration file. {@code key} is the file's API key. */
     static Optional<NodeLocation> running(Path source, Optional<String> key) {
         try (Stream<Path> files = Files.list(OwnFiles.RUN)) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))

@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A save that is refused within this time is retried: such a quick refusal suggests a concurrent reload. */
+    /** A new revision that is refused this quickly has probably collided with another reload, and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -75,16 +75,12 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         lists.ignored().forEach(LOG::warn);
     }
 
-    /**
-     * Whether the file's proxies or cluster-wide settings were edited. They count as unedited if they are absent, or
-     * equal those of the previous file ({@code known}) or of the running revision ({@code served}).
-     */
+    /** {@code known} is the previous content of the file, and {@code served} is the running revision. */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
     }
 
-    /** Saves changed allow and deny lists as a configuration revision. Retries if simultaneous reloads conflict. */
     private void replaceLists(ListUpdate lists) {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();

@@ -111,7 +111,7 @@ public final class Reload {
             Desired running = running();
             requireNoRestart(wanted, running);
             if (wanted.installer().isEmpty()) {
-                requireNames(wanted, running);
+                requireNewHostsResolve(wanted, running);
             }
             // Describing a large configuration takes about as long as applying it, so do both at the same time.
             var differences =
@@ -189,12 +189,11 @@ public final class Reload {
         return cluster.change();
     }
 
-    /** Returns the changes that need a restart. Skips the proxies, which never need one and are slow to compare. */
+    /** Compares only the settings, because proxies never need a restart and are slow to compare. */
     static Stream<Change> restartChanges(Settings before, Settings after) {
         return Changes.between(before, after).stream().filter(Change::needsRestart);
     }
 
-    /** The configuration in force, with all changes that were made through an API. */
     Desired running() {
         return operations.status().desired().orElseThrow(() -> new IllegalStateException("nothing is configured yet"));
     }
@@ -209,8 +208,7 @@ public final class Reload {
         wanted.requireNoErrors(errors);
     }
 
-    /** Refuses the reload if a newly added host name does not resolve. Names already in use are not checked. */
-    private void requireNames(Wanted wanted, Desired running) {
+    private void requireNewHostsResolve(Wanted wanted, Desired running) {
         Set<String> newHosts = new HashSet<>();
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
         if (newHosts.isEmpty()) {

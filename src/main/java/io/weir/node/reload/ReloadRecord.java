@@ -29,7 +29,6 @@ public final class ReloadRecord {
         }
     }
 
-    /** Opens the file of reload results. If it exists, the numbering of reloads continues from its last number. */
     public ReloadRecord(Path file) {
         this.file = file;
         this.number = lastNumber(file);
@@ -80,7 +79,6 @@ public final class ReloadRecord {
         write(configuration(file), List.of(compactText));
     }
 
-    /** Returns the path of the saved copy of the configuration that the node loaded most recently. */
     public static Path configuration(Path record) {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
@@ -99,7 +97,6 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".own.edn");
     }
 
-    /** Removes the record and its related files. Call this when the node stops. */
     public void remove() {
         Stream.of(file, configuration(file), ownFile(file), NodeRecord.pathFor(file))
                 .forEach(path -> RuntimeFile.RELOAD.at(path).remove());
@@ -116,7 +113,6 @@ public final class ReloadRecord {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }
 
-    /** Reads the record of the last reload; empty if there has been no reload. */
     public static Optional<Entry> read(Path file) {
         try {
             List<String> lines = RuntimeFile.RELOAD.at(file).lines();

@@ -42,7 +42,6 @@ public final class ReloadRequests implements AutoCloseable {
         }
     }
 
-    /** Waits for reload requests and returns their reasons. Returns an empty list after {@link #close}. */
     private synchronized List<String> next() throws InterruptedException {
         while (reasons.isEmpty() && !closed) {
             wait();

@@ -24,7 +24,6 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
         return new RunningConfig(ConfigParts.file(whole).desired(), false);
     }
 
-    /** Reads the copy of the configuration that the node with this pin path has saved. */
     public static RunningConfig fromRecord(Path pinPath) {
         return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
     }

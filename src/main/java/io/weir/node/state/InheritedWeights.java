@@ -48,7 +48,6 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
 
     private static final Logger LOG = LoggerFactory.getLogger(InheritedWeights.class);
 
-    /** Infers health results and drains from the installed Maglev tables, and adds them to {@code state}. */
     void explain(Function<String, List<IpAddress>> addresses) {
         Set<String> checked = State.checkedProxies(desired);
         CompletableFuture<CheckResult> unchecked =
@@ -83,7 +82,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
         }
     }
 
-    /** Returns the targets whose lack of slots {@code state} does not explain. Marks those with slots as healthy. */
+    /** Omits targets that {@code state} already takes out of service. Also marks targets with slots as healthy. */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
                 .flatMap(Proxy::hosts)

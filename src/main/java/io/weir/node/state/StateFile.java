@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether a file with the header {@code earlier} belongs to this instance: the data path is still pinned, or a
-         * reboot has removed it, or the configuration file is the same, as after {@code weir detach}.
+         * Whether a file with the header {@code earlier} belongs to this instance. After {@code weir detach} without a
+         * reboot, only the path of the configuration file identifies the instance.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -152,7 +152,6 @@ final class StateFile {
         failure = Optional.empty();
     }
 
-    /** Returns the last write error. Otherwise reports lost state until the {@code .unread} file is removed. */
     Optional<String> trouble() {
         return failure.or(() -> Files.exists(unreadPath(), LinkOption.NOFOLLOW_LINKS)
                 ? loss.or(() -> Optional.of("an earlier start could not read " + path + recoveryAdvice()))

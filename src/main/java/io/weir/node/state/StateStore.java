@@ -85,7 +85,6 @@ public final class StateStore implements AutoCloseable {
         this.hadHealthFile = this.observations.exists();
     }
 
-    /** Returns the boot id and configuration path that identify the owner of a state file. Either may be unknown. */
     private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
         String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
         String file = configuration
@@ -166,17 +165,16 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write the observations last. Just after an upgrade, their old file can be the only record of the drains. If
-        // that file were overwritten first, a crash between the two writes would lose the drains.
+        // An older Weir version may have stored the drains in the observations file. Overwrite that file last, so that
+        // a crash between the two writes cannot lose the drains.
         observations.write(observed);
     }
 
-    /** Writes the current state, waiting at most {@link #FLUSH_TIMEOUT}. {@link #trouble} reports failures. */
     public void flush() {
         runWithTimeout(this::store);
     }
 
-    /** Runs {@code work} on its own thread, where no interrupt can abort a write, and waits up to the timeout. */
+    /** Uses a separate thread, so that interrupting the caller cannot abort a write. */
     private static void runWithTimeout(Runnable work) {
         Interrupts.await(() -> {
             if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {
