@@ -8,6 +8,7 @@ import io.weir.admin.server.AdminServer;
 import io.weir.config.ConfigException;
 import io.weir.config.StoredList;
 import io.weir.engine.Scheduler;
+import io.weir.engine.Snapshot.HookStatus;
 import io.weir.linux.files.LineFile;
 import io.weir.model.Change;
 import io.weir.model.Desired;
@@ -241,11 +242,13 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     public List<String> attachments() {
         return node.operations.interfaces().list().stream()
-                .map(hook -> hook.interfaceName() + ": "
-                        + hook.attached()
-                                .map(mode -> mode.name().toLowerCase(Locale.ROOT))
-                                .orElse("not attached") + ", " + hook.why())
+                .map(Daemon::attachment)
                 .toList();
+    }
+
+    private static String attachment(HookStatus hook) {
+        String mode = hook.attached().map(Enum::name).orElse("not attached");
+        return hook.interfaceName() + ": " + mode.toLowerCase(Locale.ROOT) + ", " + hook.why();
     }
 
     public void onHangup() {

@@ -56,12 +56,9 @@ final class Entries {
                 // had IPv6 addresses. The entry then has no addresses, so that the host name is looked up.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
-                entries.add(new Entry(
-                        Optional.of(service.host()),
-                        hasAllFamilies ? service.addresses() : List.of(),
-                        service.port(),
-                        hasZero ? adjustForZero(service.weight(), largest) : service.weight(),
-                        tier));
+                List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();
+                int weight = hasZero ? adjustForZero(service.weight(), largest) : service.weight();
+                entries.add(new Entry(Optional.of(service.host()), addresses, service.port(), weight, tier));
             }
             tier++;
         }

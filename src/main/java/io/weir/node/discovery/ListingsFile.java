@@ -65,11 +65,9 @@ final class ListingsFile {
                 members.clear();
             } else if (line.matches("\\S+ [0-9]{1,5} [0-9]{1,5}( \\S+)?")) {
                 List<String> words = List.of(line.split(" "));
-                members.add(new Member(
-                        Endpoint.parse(words.get(0)),
-                        Integer.parseInt(words.get(1)),
-                        Integer.parseInt(words.get(2)),
-                        words.stream().skip(3).findFirst()));
+                Endpoint endpoint = Endpoint.parse(words.get(0));
+                Optional<String> host = words.stream().skip(3).findFirst();
+                members.add(new Member(endpoint, Integer.parseInt(words.get(1)), Integer.parseInt(words.get(2)), host));
             } else {
                 throw new IllegalArgumentException("a line is damaged");
             }

@@ -127,15 +127,14 @@ final class Comparison implements AutoCloseable {
     }
 
     List<Outage> differingTargets() {
-        return listings.differing(now()).stream()
-                .map(
-                        found -> new Outage(
-                                Outage.Kind.TARGETS_DIFFER,
-                                found.peer().name() + " " + found.source(),
-                                membership.nameOf(found.peer()) + " and this node discover different targets from "
-                                        + found.source()
-                                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server"))
-                .toList();
+        return listings.differing(now()).stream().map(this::outage).toList();
+    }
+
+    private Outage outage(ListingComparison.Difference found) {
+        String text =
+                membership.nameOf(found.peer()) + " and this node discover different targets from " + found.source()
+                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server";
+        return new Outage(Outage.Kind.TARGETS_DIFFER, found.peer().name() + " " + found.source(), text);
     }
 
     Map<String, Optional<List<Change>>> differences() {

@@ -136,16 +136,16 @@ final class RevisionRunner implements Runner {
             // A rollback must work while DNS is down, so check it against the last known addresses, without lookups.
             Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.shortage(engine.trialWithoutDns(desired))
-                    : unresolved.apply(newHosts(before, desired)).stream()
-                            .sorted()
-                            .findFirst()
-                            .map(TargetFile::unresolved)
-                            .or(() -> TrialPlan.shortage(engine.trial(desired)));
+                    : lookupError(newHosts(before, desired)).or(() -> TrialPlan.shortage(engine.trial(desired)));
             checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
             return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());
         } catch (RuntimeException refused) {
             return new Verdict(revision.id(), firstLine(refused), Map.of());
         }
+    }
+
+    private Optional<String> lookupError(Set<String> hosts) {
+        return unresolved.apply(hosts).stream().sorted().findFirst().map(TargetFile::unresolved);
     }
 
     private static Set<String> newHosts(Desired before, Desired after) {

@@ -297,12 +297,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
         if (!outcome.failures().isEmpty()) {
             throw refused(message);
         }
-        return new Result(
-                message,
-                revision.parent(),
-                Changes.between(before, request.desired()),
-                Effects.between(before, request.desired(), outcome.stranded()),
-                true);
+        List<Change> changes = Changes.between(before, request.desired());
+        var effects = Effects.between(before, request.desired(), outcome.stranded());
+        return new Result(message, revision.parent(), changes, effects, true);
     }
 
     /**

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Builds the text of a new configuration revision, including the content of each allow or deny list that it uses. A
@@ -53,11 +54,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     String changed(Desired after) {
         String text = running();
         List<StoredList> lists = used(after, StoredList.in(text, ""));
-        String patched = SharedText.changed(
-                StoredList.strip(text),
-                runner.active(),
-                after,
-                candidate -> runner.read(StoredList.attach(candidate, lists), ""));
+        Function<String, Desired> parser = candidate -> runner.read(StoredList.attach(candidate, lists), "");
+        String patched = SharedText.changed(StoredList.strip(text), runner.active(), after, parser);
         return StoredList.attach(patched, lists);
     }
 

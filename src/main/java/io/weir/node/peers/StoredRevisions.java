@@ -170,11 +170,9 @@ public record StoredRevisions(
                 .map(ConfigFile::text)
                 .map(SharedText::of)
                 .orElseGet(() -> SharedText.of(own));
-        Origin origin = new Origin(
-                file.map(Path::toString).orElseGet(Author::current),
-                NodeNames.ofThisHost().orElse(""),
-                System.currentTimeMillis(),
-                "the first start");
+        String author = file.map(Path::toString).orElseGet(Author::current);
+        String node = NodeNames.ofThisHost().orElse("");
+        Origin origin = new Origin(author, node, System.currentTimeMillis(), "the first start");
         return Revision.of(Optional.empty(), origin, 0, List.of(), text);
     }
 

@@ -63,11 +63,9 @@ public final class ReloadRecord {
 
     private static Change change(String text) {
         String[] columns = text.split("\t", -1);
-        return new Change(
-                columns[0],
-                Optional.of(columns[1]).filter(value -> !value.isEmpty()),
-                Optional.of(columns[2]).filter(value -> !value.isEmpty()),
-                Boolean.parseBoolean(columns[3]));
+        Optional<String> before = Optional.of(columns[1]).filter(value -> !value.isEmpty());
+        Optional<String> after = Optional.of(columns[2]).filter(value -> !value.isEmpty());
+        return new Change(columns[0], before, after, Boolean.parseBoolean(columns[3]));
     }
 
     /** Records the current configuration, for processes that cannot query the node. */
@@ -103,9 +101,8 @@ public final class ReloadRecord {
     }
 
     private void write(String word, List<String> lines) {
-        write(
-                file,
-                Stream.concat(Stream.of(number + " " + word), lines.stream()).toList());
+        Stream<String> content = Stream.concat(Stream.of(number + " " + word), lines.stream());
+        write(file, content.toList());
     }
 
     /** Only the owner may read the file, because it can contain an API key. A write error does not fail the reload. */
