@@ -18,10 +18,10 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
-        // Setting this property speeds up the start. Otherwise Jetty starts the JMX server, only to find out how many
-        // bytes an object reference takes.
+        // Set this property to start faster. Without it, Jetty starts the JMX server to look up the size of a
+        // reference.
         System.setProperty("org.eclipse.jetty.util.referencesPerCacheLine", "16");
-        // Otherwise picocli opens every jar on the class path in search of Groovy.
+        // Disable Groovy closures, so that picocli does not search every jar on the class path for Groovy.
         System.setProperty("picocli.disable.closures", "true");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);

@@ -29,7 +29,7 @@ public final class ConfigCodec {
         return HiddenSecrets.hide(ConfigTree.of(desired));
     }
 
-    /** Hides the arguments of external commands from read-only API clients, in addition to the secrets. */
+    /** Returns the configuration for read-only API clients, without secrets and without command arguments. */
     public static Map<String, Object> readOnlyTree(Desired desired) {
         var commands = Secrets.withoutArguments(desired.settings().commands());
         return tree(new Desired(desired.proxies(), desired.settings().withCommands(commands)));

@@ -34,7 +34,7 @@ public final class HiddenSecrets {
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /** @param secret looks up a secret by its key path */
+    /** Fills in the secrets that a configuration tree lacks. {@code secret} looks up a secret by its key path. */
     public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {
@@ -50,7 +50,7 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /** Returns an edited copy of the tree. For the path [a, b, c], {@code change} gets the map at a.b and the key c. */
+    /** Returns a copy of the tree in which {@code change} has edited the map entry at {@code path}. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

@@ -34,7 +34,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         return threads;
     }
 
-    /** @param errors replaces Jetty's error page, which reveals the server software */
+    /** @param errors an error handler to replace Jetty's default error page, which reveals the server software */
     public static NetworkConnectionLimit configure(Server server, int maxConnections, Request.Handler errors) {
         server.setStopTimeout(STOP_TIMEOUT.toMillis());
         server.setErrorHandler(errors);

@@ -76,14 +76,14 @@ public record ManagedNode(
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Call this before parsing the request body, so that an unknown proxy is reported before errors in the body. */
+    /** Throws if the proxy is unknown. Call this first, so that this error takes precedence over errors in the body. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
     /**
-     * API callers must not make the node read arbitrary files. So a request may name a file of targets only if a
-     * running proxy already uses that file.
+     * Rejects a target list file unless a running proxy already uses the file. Otherwise API callers could make the
+     * node read arbitrary files.
      */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
@@ -104,7 +104,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** True if the operator forced the standby although the node could not save that state to disk. */
+        /** Whether standby mode will end at the next reboot, because it was forced and could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
@@ -124,7 +124,9 @@ public record ManagedNode(
 
         ReloadView file(boolean dryRun);
 
-        /** Applies parsed JSON with the keys of the configuration file. It stays in force until the next reload. */
+        /**
+         * Applies a configuration that a caller sent as JSON. The configuration stays in force until the next reload.
+         */
         ReloadView sent(Object tree, boolean dryRun);
     }
 

@@ -25,10 +25,11 @@ public interface Rebalances {
     }
 
     /**
-     * @param group the name of the target group. It is {@code default} for the default targets. A route's group is
-     *     named after the source or the server name that the route matches. Routes with the same targets and weights
-     *     share one group, and their names are joined with commas
-     * @param connections the open TCP connections that came through this group
+     * One target's connection counts in a rebalance.
+     *
+     * @param group {@code default} for the default targets; otherwise the source or server name of the target's route.
+     *     If several routes have the same targets and weights, this is a comma-separated list
+     * @param connections the target's open TCP connections in this group
      * @param share the number of connections that the target should have
      */
     record RebalanceTargetView(String group, String targetId, int connections, int share, int planned, int reset) {}

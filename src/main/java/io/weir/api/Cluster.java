@@ -66,10 +66,11 @@ public interface Cluster {
     }
 
     /**
-     * Synchronizes target states and connections with all peers now. Waits until all live peers agree or the timeout
-     * {@link SyncResult#PATIENCE} expires. The same exchange runs in the background with one peer every
-     * {@code :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster, or if a peer's
-     * address accepts TCP connections but the peer does not join the cluster within the timeout.
+     * Synchronizes target states and connections with all peers, and waits up to {@link SyncResult#PATIENCE} for the
+     * result. Nodes also synchronize automatically, with one peer every {@code :push-pull-interval-ms}.
+     *
+     * <p>Throws RefusedException (NOT_NOW) if there is no cluster, or if a reachable peer does not join the cluster in
+     * time.
      */
     SyncResult synchronise();
 

@@ -41,8 +41,8 @@ public interface Health {
     void release(String proxy, Endpoint target);
 
     /**
-     * Runs a target's health check now, and updates its health. If a peer runs the target's scheduled checks, the
-     * health is not updated. Throws RefusedException (UNKNOWN_TARGET) if the target has no health check.
+     * Runs a target's health check now. The result updates the target's health, unless another node is responsible for
+     * checking the target. Throws RefusedException (UNKNOWN_TARGET) if the target has no health check.
      *
      * @return the result, within the timeout of the check; never completes exceptionally
      */

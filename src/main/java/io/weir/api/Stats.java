@@ -78,7 +78,9 @@ public interface Stats {
         }
     }
 
-    /** Turns flow events and per-connection traffic counters on or off. They are always on with an access log. */
+    /**
+     * Turns flow events and per-connection traffic counters on or off. They stay on while the access log is enabled.
+     */
     void enable(boolean enabled);
 
     /** Counts the connections and their traffic, in one scan of the flow table. */

@@ -31,7 +31,10 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /** Whether the target's health allows new connections. UNKNOWN counts as healthy only without checks. */
+    /**
+     * Whether the target's health allows new connections. The status UNKNOWN allows them only if this node does not
+     * check the target.
+     */
     public boolean isHealthy() {
         return forced.orElse(
                 status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());

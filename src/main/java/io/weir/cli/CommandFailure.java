@@ -88,7 +88,6 @@ public final class CommandFailure extends RuntimeException {
         return problems;
     }
 
-    /** Returns the problem to show when there is room for only one. */
     public String mainProblem() {
         return ranked.getFirst();
     }

@@ -51,12 +51,15 @@ public interface CommandServices {
 
     Configuration load(Path file);
 
-    /** Like {@link #load}, but if an access list is missing, invalid or empty, its last good content is used. */
+    /**
+     * Loads the configuration for a starting node. If an allow list or deny list is missing, invalid or empty, the last
+     * valid version of that list is used.
+     */
     Configuration loadForStart(Path file);
 
     /**
-     * Like {@link #load}, but returns the configuration that the node would run. That may be a stored revision instead
-     * of the file. This method is slower, because it also checks that the configuration fits into the data path.
+     * Loads the configuration that the node would run: the file, or a stored revision. Unlike {@link #load}, this
+     * slower method also checks that the configuration fits into the data path.
      */
     Configuration check(Path file);
 
@@ -78,22 +81,23 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** Lists what would prevent the next start of the systemd service. Empty if the service uses another file. */
+    /**
+     * Lists the problems that would keep the systemd service from starting. Empty unless the service uses this file.
+     */
     List<String> stopsService(Path file, Desired desired);
 
     /**
-     * Checks whether the running node could reload a valid configuration file. Returns one line for each change that
-     * the node would refuse.
+     * Lists the changes in a configuration file that the running node would refuse to reload.
      *
-     * @param isReplacement true if the file is a draft that will replace the node's configuration file. If false, the
-     *     result is empty unless a node runs with this very file
+     * @param isReplacement true if the file is a draft of the node's next configuration. If false, the file is checked
+     *     only if it is the running node's own file
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 
     /** Returns one line for each requirement of the configuration that this host does not meet. */
     List<String> missingOnHost(Desired desired);
 
-    /** Lists those problems of {@link #missingOnHost} that affect only some clients, or only a failover. */
+    /** Lists this host's unmet requirements that would affect only some clients, or only a failover. */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

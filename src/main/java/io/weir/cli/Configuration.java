@@ -36,7 +36,7 @@ public record Configuration(
                 unusableFiles);
     }
 
-    /** Adds the error that the data path is too small. Existing errors take precedence, as in {@code weir run}. */
+    /** Returns a copy with an error about insufficient data path capacity, unless there is already another error. */
     public Configuration withShortage(String error) {
         return refusals.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
     }

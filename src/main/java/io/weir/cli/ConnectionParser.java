@@ -18,15 +18,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a page of connections from JSON. It follows the same rules as {@link ViewReader}, but does not build a JSON
- * tree. With a tree, a large listing would take twice as long. It also reads compact pages; see
- * {@link ShortConnection}.
+ * Parses a page of connections from JSON, in the full or the compact format ({@link ShortConnection}). It is twice as
+ * fast as {@link ViewReader}, because it builds no JSON tree.
  */
 public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** The number of values that follow the leading index in {@link ShortConnection#FORMAT}. */
+    /** The maximum number of values in the JSON array of a {@link ShortConnection}, not counting the first element. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

@@ -38,12 +38,12 @@ public final class Failures {
         } catch (IllegalStateException e) {
             throw CommandFailure.failed(String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            ofKernel(LibbpfLibrary::load); // throws a clearer error if the cause is that libbpf cannot be loaded
+            ofKernel(LibbpfLibrary::load); // if libbpf cannot be loaded, this call throws a clearer error
             throw e;
         }
     }
 
-    /** A temporary failure must not get {@link ExitCode#USAGE}, after which systemd does not restart the service. */
+    /** Temporary failures get the exit code FAILED, so that systemd restarts the service. USAGE prevents a restart. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

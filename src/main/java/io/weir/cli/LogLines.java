@@ -12,8 +12,8 @@ import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats log events. A line normally starts with the time and the level. The systemd journal adds the time itself, and
- * expects a syslog priority at the start of every line instead (sd-daemon(3)).
+ * Formats log lines. On a terminal or in a file, a line starts with the time and the level. In the systemd journal, a
+ * line starts with a syslog priority (sd-daemon(3)).
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 

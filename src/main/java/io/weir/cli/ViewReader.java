@@ -62,7 +62,7 @@ public final class ViewReader {
                 return read(CliJson.tree(parser));
             }
             Object[] values = new Object[components.length];
-            // Fields usually arrive in the order of the components, and comparing a name is faster than looking it up.
+            // Expect the JSON fields in the record's declaration order. A correct guess saves a map lookup.
             int next = 0;
             while (true) {
                 boolean isNext = parser.nextFieldName(Objects.requireNonNull(components[next].key));
@@ -80,7 +80,9 @@ public final class ViewReader {
             }
         }
 
-        /** The components that are null in {@code values} are read from {@code object}. */
+        /**
+         * Constructs the record from {@code values}. Any value that is still null is first read from the JSON object.
+         */
         private Object create(Object[] values, JsonNode object) {
             for (int i = 0; i < values.length; i++) {
                 if (values[i] == null) {
@@ -166,7 +168,7 @@ public final class ViewReader {
         return array.valueStream().map(object -> read(object, view)).toList();
     }
 
-    /** Returns the original JSON elements, so that {@code --json} also prints unknown fields. */
+    /** Filters a JSON array. The elements stay raw JSON, so that {@code --json} also prints unknown fields. */
     public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
         ArrayNode found = JsonNodeFactory.instance.arrayNode();
         array.valueStream().filter(object -> wanted.test(read(object, view))).forEach(found::add);

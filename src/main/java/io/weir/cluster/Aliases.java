@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps the aliases of cluster members (host names, VIPs, NAT addresses) to their advertised addresses. If this node
- * dialed one peer under two addresses, the peer would close the first connection. Aliases expire, because a VIP can
- * move. Times are nanoseconds of a monotonic clock.
+ * Maps a peer's aliases (host names, VIPs, NAT addresses) to its advertised address. This prevents a duplicate
+ * connection, which would make the peer close the existing one. Aliases expire, because a VIP can move. Times are
+ * nanoseconds of a monotonic clock.
  */
 final class Aliases {
 
@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Unlike {@link #resolve}, also follows expired aliases and the aliases of former members. */
+    /** Returns the advertised address of the node that last answered at {@code dialed}, however long ago that was. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

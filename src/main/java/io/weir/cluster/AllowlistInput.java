@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Deserializes only classes on the {@link MessageAllowlist}, and never allocates more bytes than the message has. */
 final class AllowlistInput implements ObjectInput {
 
-    /** The deepest valid message, a gossiped membership record, has six levels of nested objects. */
+    /** The nesting limit for objects. The deepest valid message has six levels. */
     private static final int MAX_DEPTH = 8;
 
     private final DataInputStream in;

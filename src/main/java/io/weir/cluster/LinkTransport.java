@@ -23,15 +23,15 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Sends the messages of the scalecube membership library over Weir's links. A message is either queued or refused
- * immediately, because scalecube does not need reliable delivery.
+ * Sends the messages of the scalecube membership library over Weir's links. Sending never blocks, and messages may be
+ * lost.
  *
- * <p>Whenever scalecube sends its member table to a node, this class also sends a copy to a few unreachable peers. This
- * lets the parts of a partitioned cluster find each other again, even if no part has a seed node.
+ * <p>This class also copies scalecube's periodic member list to a few unreachable peers. This reunites a partitioned
+ * cluster even without a seed node.
  */
 final class LinkTransport implements Transport {
 
-    /** A fake seed address. Without any seed or known member, scalecube would never send its member table. */
+    /** A dummy seed address. It makes the scalecube library send its member list even when it knows no other node. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -118,7 +118,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** The supplier tells peers whether this node is ready for a failover. The supplier must not block. */
+    /** Sets the source of the failover readiness that this node reports to peers. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -205,7 +205,7 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Queued frames are kept if their peer meets the new security requirements. */
+    /** Applies new keys and security settings. Queued frames are lost only if a peer does not meet the new settings. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(new LinkSecurity(keyring, settings.requireForwardSecrecy()));
     }
@@ -214,7 +214,7 @@ public final class Membership implements AutoCloseable {
         return links.withoutForwardSecrecy();
     }
 
-    /** The scalecube library may keep contacting a removed seed until this node restarts. */
+    /** Replaces the seed nodes. The scalecube library may keep contacting a removed seed until this node restarts. */
     public void seeds(List<Seed> seeds) {
         search.seeds(others(seeds));
     }
@@ -256,8 +256,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of expected peers that are not members yet. An address is listed if it accepts TCP
-     * connections or has not been tried yet, and for at most {@link PeerSearch#JOIN_TIMEOUT}.
+     * Returns the addresses of peers that may be about to join the cluster. An address is dropped if connecting to it
+     * fails, or after {@link PeerSearch#JOIN_TIMEOUT}.
      */
     public List<PeerAddress> joining() {
         return olderNamesake().isPresent() ? List.of() : search.joining(links::isUnavailable, System.nanoTime());
@@ -268,7 +268,10 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Present if an older node has this node's name. This node then stays out of the cluster until it restarts. */
+    /**
+     * Returns the address of a node that has the same name and started earlier. If there is one, this node cannot join
+     * the cluster without a restart.
+     */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -301,7 +304,10 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** If two live nodes have the same name, the newcomer's data would overwrite the member's data. */
+        /**
+         * Refuses data links from a node that duplicates a member's name, so that it cannot overwrite the member's
+         * data.
+         */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !roster.isTaken(peer.node(), peer.boot(), peer.address());

@@ -84,7 +84,7 @@ final class MembershipChanges implements ClusterMessageHandler {
             case LEAVE -> flows.left(event.node());
             case DEAD -> {
                 flows.dead(event.node(), membership.present());
-                links.forget(event.boot(), event.address()); // a crashed host never closes its connections
+                links.forget(event.boot(), event.address()); // close the links, as a crashed peer cannot
             }
             case SUSPECT, RECOVER, NAME_TAKEN -> {} // the links stay open, because a suspected node may be alive
         }
@@ -92,7 +92,7 @@ final class MembershipChanges implements ClusterMessageHandler {
         events.tell(event);
     }
 
-    /** Replaces the log of the scalecube library, which is disabled because it reports dead peers continuously. */
+    /** Logs a membership change. The scalecube library's own logging is disabled, because it is too noisy. */
     private void log(MembershipEvent event) {
         String name = membership.nameOf(event.node());
         switch (event.change()) {

@@ -139,7 +139,9 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether every int in a serialized {@code type} is the size of a collection. */
+    /**
+     * Whether all ints that this class serializes are collection sizes, which the reader must check against a limit.
+     */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

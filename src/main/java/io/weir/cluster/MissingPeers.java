@@ -46,7 +46,9 @@ final class MissingPeers {
         return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
-    /** A forgotten seed address is still dialed, because a new node may get that address. */
+    /**
+     * Stops expecting a peer to return. If its address is a seed, it is still dialed, as a new node may appear there.
+     */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);

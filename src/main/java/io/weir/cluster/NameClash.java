@@ -14,15 +14,20 @@ final class NameClash {
 
     private static final Logger LOG = LoggerFactory.getLogger(NameClash.class);
 
-    /** Uptimes within this margin count as equal, because network delay distorts the peer's reported uptime. */
+    /**
+     * Two nodes count as started simultaneously if their uptimes differ by at most this much. The margin allows for
+     * network delay.
+     */
     private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
 
-    /** The warning needs a rate limit, because a node with a duplicate name reconnects every second. */
+    /** Rate-limits the warning about a duplicate node name, because the other node reconnects every second. */
     private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /** Returns true at most once. */
+    /**
+     * Whether this node must leave because a node with the same name started first. Returns true only the first time.
+     */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * Provides the display names of nodes. A node with a generated id is shown by the host name from its handshake. A node
- * is shown by its id if an operator chose that id, or if the node is too old to send a host name.
+ * Provides the display names of nodes. The name is the node's configured id, or else its host name. Older Weir versions
+ * send no host name, so their generated id is shown.
  */
 public final class NodeNames {
 

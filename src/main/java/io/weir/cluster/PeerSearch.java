@@ -56,7 +56,7 @@ final class PeerSearch {
         } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
-        joining(links::isUnavailable, System.nanoTime()); // only to start and reset the join timeouts
+        joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
         return missing.next(address -> aliases.leadsToMember(address, System.nanoTime()));
     }
 

@@ -79,7 +79,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // a peer that uses this node's name is detected by the handshake, not here
+            return List.of(); // ignore this node's own name; the handshake detects duplicate names
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -176,7 +176,9 @@ final class Roster {
         };
     }
 
-    /** A member refutes a suspicion by incrementing its incarnation number, so lower numbers are outdated. */
+    /**
+     * Marks a peer as suspect, unless the peer has already refuted the report with a higher SWIM incarnation number.
+     */
     List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
         Instance peer = present(boot);
         if (peer == null || peer.state != State.ALIVE || incarnation < peer.incarnation) {

@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** A drain waits for an absent peer as long as {@code held} reports that the peer's flows lack a new owner. */
+    /** Sets the test for whether a departed peer has flows that no node has taken over. Drains wait for such flows. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
@@ -218,7 +218,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
-    /** Returns immediately. The exchange is finished when {@link #unsynchronizedPeers} is empty. */
+    /** Starts to synchronize with all peers in the background. {@link #unsynchronizedPeers} shows the progress. */
     public void exchangeWithAll() {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
@@ -236,7 +236,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::unsynchronizedPeers);
     }
 
-    /** Includes the state of targets that are configured only on other nodes. */
+    /** Returns the shared state of all targets, including targets that are configured only on other nodes. */
     public Map<FactKey, SharedFact> facts() {
         return locked(exchange::facts);
     }
@@ -245,7 +245,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::counts).withGossipLost(lostGossip.getAsLong());
     }
 
-    /** The engine keeps the target state that it has already received from peers. */
+    /** Stops sharing target state. State that was already received from peers stays in effect. */
     @Override
     public void close() {
         scheduler.close();

@@ -72,7 +72,7 @@ public final class Changes {
         return between(new Desired(List.of(), before), new Desired(List.of(), after));
     }
 
-    /** Compares two sets of configuration fragments. Each map is keyed by the fragment's path in the configuration. */
+    /** Compares two configurations, each given as a map from key path to value. */
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
         allKeys(after, before).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Report each SNI route separately, because the whole list would be too long to print.
-            // :source-routes is not split like this, because API clients expect a single change.
+            // Treat a missing list as empty, so that each SNI route is reported as its own short change. Do not do this
+            // for :source-routes, where API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
@@ -139,14 +139,14 @@ public final class Changes {
         return keys;
     }
 
-    /** All items of a list have the same type, so the first item decides. */
+    /** Checks only the first item, because all items of a list have the same type. */
     private static boolean areMaps(List<?> list) {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
     /**
-     * Returns routes or targets by name. To save work, omits each item that {@code other} has at the same index. Names
-     * are unique within a list, so such an item cannot be part of a change.
+     * Indexes routes or targets by name. To save work, skips unchanged items: those that {@code other} has at the same
+     * position.
      */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();

@@ -133,8 +133,8 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // Two mistakes can give valid EDN by accident: writing JSON, and forgetting the closing quote of a string.
-            // The usual errors would then be misleading, so report the mistake itself instead.
+            // JSON, or a string with a missing quote, can parse as EDN and cause misleading errors. Report the real
+            // mistake instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.lineOfMultiLineString(document)
                             .map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
@@ -211,7 +211,10 @@ public final class ConfigFile {
         return warnings.stream().map(warning -> warning.render(name)).toList();
     }
 
-    /** A configuration that was not read from a file may be untrusted, so the files that it names are not opened. */
+    /**
+     * Warns about unusable target files. Skipped unless the configuration came from a local file, because other sources
+     * may be untrusted.
+     */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
         if (path.isEmpty()) {
             return List.of();
@@ -254,7 +257,7 @@ public final class ConfigFile {
         return List.copyOf(notes);
     }
 
-    /** Returns all host names, SRV names and files of targets, keyed by their paths in the configuration. */
+    /** Returns every target's host name, SRV name or file name. The map's keys are paths within the configuration. */
     public Map<String, String> hosts() {
         Map<String, String> hosts = new TreeMap<>();
         for (int i = 0; i < desired.proxies().size(); i++) {

@@ -21,7 +21,10 @@ public final class DamagedFile {
     private static final Pattern TOKEN =
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
-    /** The keys of :admin-api in validation order. :bind is last, because a public address needs an API key. */
+    /**
+     * The :admin-api options in validation order. :bind comes last, because a public address is valid only once an API
+     * key is set.
+     */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");
 

@@ -10,8 +10,8 @@ public final class ErrorRanking {
     private ErrorRanking() {}
 
     /**
-     * Returns the formatted errors. "Unknown key" errors come first: a misspelled key causes both an "unknown key" and
-     * a "missing key" error, and only the first of these shows the typo.
+     * Returns the formatted errors. "Unknown key" errors come first, because a misspelled key often causes the other
+     * errors.
      */
     public static List<String> of(ConfigException invalid) {
         return invalid.findings().stream()

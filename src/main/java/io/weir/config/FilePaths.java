@@ -25,7 +25,10 @@ public final class FilePaths {
 
     private FilePaths() {}
 
-    /** Returns an error for each path or command that is new or changed. A path may be reset to its default. */
+    /**
+     * Returns an error for each file path or command that {@code wanted} adds or changes. Resetting a path to its
+     * default is allowed.
+     */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
         Map<String, String> errors = new LinkedHashMap<>();
@@ -38,8 +41,8 @@ public final class FilePaths {
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
-        // The address hook can only name an entry of :commands. Protect the hook anyway, because that entry's program
-        // may not expect a hook's arguments.
+        // Refuse a changed :address-hook too. It could run an existing command with arguments that the command does not
+        // expect.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));

@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 /** Generates the manual's tables of configuration keys, which give the meaning, default and range of each key. */
 public final class KeyTable {
 
-    /** The sections with their own table in the manual, by heading. Other sections appear in their parent's table. */
+    /**
+     * Maps a heading in the manual to the configuration section that it documents. Unlisted sections share their
+     * parent's table.
+     */
     private static final Map<String, Structure<?>> TABLES = tables();
 
     private KeyTable() {}
@@ -47,7 +50,6 @@ public final class KeyTable {
      */
     public record Row(String key, String meaning, String missing) {}
 
-    /** Returns the rows of each table, keyed by the table's heading. */
     public static Map<String, List<Row>> all() {
         Map<String, List<Row>> all = new LinkedHashMap<>();
         TABLES.forEach(

@@ -122,7 +122,10 @@ public final class SharedText {
         return file;
     }
 
-    /** A shared configuration must not make a node read files outside the directory {@code lists}. */
+    /**
+     * Returns an error for each target file outside the directory {@code lists}, because a configuration from the
+     * network is untrusted.
+     */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();
         Stream<Target> targets = file.desired().proxies().stream().flatMap(Proxy::targets);
@@ -193,8 +196,8 @@ public final class SharedText {
     }
 
     /**
-     * Updates a configuration text from {@code before} to {@code after}. The text is edited in place to keep its
-     * layout. If {@code reader} does not parse the result as {@code after}, the whole text is regenerated instead.
+     * Edits a configuration text from {@code before} to {@code after}, keeping its layout. If the edited text does not
+     * parse to {@code after}, generates a new text instead.
      */
     public static String changed(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));
@@ -203,8 +206,7 @@ public final class SharedText {
                 return patched;
             }
         } catch (ConfigException invalid) {
-            // The patched text is invalid, so regenerate the whole text. If the new configuration itself is invalid,
-            // the caller gets the error when it parses the returned text.
+            // The patched text is invalid, so fall through and regenerate it. The caller validates the result.
         }
         return TextPatch.rewrite(text, tree(after));
     }

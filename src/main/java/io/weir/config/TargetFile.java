@@ -61,8 +61,7 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the absolute path of a file of targets. A relative path starts at the configuration file's directory. If
-     * there is no configuration file, it starts at the working directory.
+     * Resolves a target file's path against the configuration file's directory, or else against the working directory.
      */
     public static Path path(String location, Optional<Path> configuration) {
         return configuration
@@ -70,7 +69,7 @@ public final class TargetFile {
                 .orElseGet(() -> Path.of(location).toAbsolutePath());
     }
 
-    /** Returns the error message for a host name, SRV name or file of targets that yields no address. */
+    /** Returns the error message for a host name, SRV name or target file that resolves to no address. */
     public static String unresolved(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
@@ -148,9 +147,8 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the port on the last line may be truncated. For example, 80 may be a truncated 8080 if some target has
-     * port 8080, or had it at the previous read. A missing final newline alone does not show truncation, because many
-     * programs omit that newline.
+     * Whether the last line's port looks like a truncated known port, such as 80 for 8080. A missing final newline is
+     * not enough evidence, because many programs omit it.
      */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

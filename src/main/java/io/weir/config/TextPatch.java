@@ -90,7 +90,8 @@ final class TextPatch {
 
     private void changeList(Span span, List<?> before, List<?> after) {
         List<Span> items = span.isVector() ? span.items() : List.of(span);
-        // Either all targets of a group have a :weight, or none has. New targets must follow the existing ones.
+        // Write a :weight for new targets if the existing targets have one. A group cannot mix weighted and unweighted
+        // targets.
         boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
         Map<String, Object> wanted = new LinkedHashMap<>();
         after.forEach(item -> wanted.put(name(item), hasWeights ? weighted(item) : item));

@@ -74,8 +74,8 @@ final class HostSetup {
     }
 
     /**
-     * Returns true for the first listener with plain NAT. The caller must then run {@link #prepareAll}, because the
-     * attached interfaces may not have IP forwarding enabled yet.
+     * Records a listener's forwarding mode. Returns true for the first plain NAT listener; the caller must then run
+     * {@link #prepareAll} to enable IP forwarding.
      */
     boolean note(Image.Service service) {
         boolean hadNatListener = hasNatListener;
@@ -104,7 +104,9 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Only plain NAT needs the kernel's IP forwarding. Plain NAT is assumed until a listener is known. */
+    /**
+     * Whether to enable the kernel's IP forwarding: true if a listener uses plain NAT, or if there is no listener yet.
+     */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }
@@ -131,8 +133,8 @@ final class HostSetup {
     }
 
     /**
-     * Call this after attaching the data path. With route_localnet on, only the data path keeps other hosts from
-     * reaching loopback addresses.
+     * Enables route_localnet if needed. Attach the BPF programs first, because they stop other hosts from reaching
+     * loopback addresses.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

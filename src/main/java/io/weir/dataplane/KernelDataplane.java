@@ -118,8 +118,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Loads the programs, reuses or creates the maps under the pin path, and replaces any attached programs. If nothing
-     * was pinned, the kernel may still be verifying programs when this method returns: see {@link #awaitPrograms}.
+     * Loads the BPF programs, reuses or creates the pinned maps, and replaces any attached programs. On a first start,
+     * verification may continue in the background: see {@link #awaitPrograms}.
      *
      * @param listening the names of the client-facing interfaces
      * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
@@ -211,7 +211,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return sniRouting.refusal();
     }
 
-    /** Also invalidates the cached next hops. Without this call, the data path refreshes them every second. */
+    /** Updates the attachments and routes, and invalidates the cached next hops, which otherwise last for a second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -233,12 +233,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** If this host is itself a DSR server for a VIP, stores the MACs of the VIP's other servers. Thread-safe. */
+    /** Stores the other backends' MAC addresses for each DSR VIP that also has this host as a backend. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
 
-    /** Splits the source NAT ports into {@code shares} parts and uses part {@code share} (from 0). Thread-safe. */
+    /**
+     * Splits the source NAT port range into {@code shares} parts. This node uses the part with index {@code share}.
+     * Thread-safe.
+     */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);
     }
@@ -255,7 +258,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             // past their timeout, and open() omits closing connections.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
-            // Flows replicated from peers ("shadows") also keep the target in use, as this node may take them over.
+            // Return at least 1 if a flow replicated from a peer uses the target, because this node may take that flow
+            // over.
             return own <= 0 && shadowTargets.has(target) ? 1 : own;
         });
     }
@@ -334,7 +338,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies()));
     }
 
-    /** The result supports only one reader. Close it before this object. */
+    /** Opens the stream of connection failures, for a single reader. Close the stream before closing this object. */
     public KernelFailures failures(IndexLookup names) {
         return KernelErrors.translate(() -> new KernelFailures(objects, loaded.jiffies(), names));
     }

@@ -31,9 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up source NAT: the range of source ports, the routes to targets, and the index that finds a flow by its source
- * port. Direct server return needs only the routes. The setup happens when the first listener needs it, and stays until
- * the data path is removed.
+ * Sets up source NAT on first use: the source port range, the routes to targets, and the index of ports in use. Direct
+ * server return needs only the routes. The setup lasts until the data path is removed.
  */
 final class SourceNat {
 
@@ -42,7 +41,10 @@ final class SourceNat {
     private static final int FIRST_PORT = 1024;
     private static final int PORTS = 65_536 - FIRST_PORT;
 
-    /** If fewer ports than this lie outside ip_local_port_range, Weir reserves {@link #RESERVED} for source NAT. */
+    /**
+     * Source NAT needs this many ports outside ip_local_port_range. If there are fewer, Weir reserves the range {@link
+     * #RESERVED}.
+     */
     private static final int MIN_PORTS = 16_384;
 
     private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
@@ -56,13 +58,13 @@ final class SourceNat {
     /** The targets by index. Empty until {@link #startRouting} is called. */
     private final Map<Integer, Endpoint> targets = new HashMap<>();
 
-    /** The last known local address on the route to each target, by target index. */
+    /** Maps a target's index to this host's last known source address for reaching that target. */
     private final Map<Integer, IpAddress> ownSources = new HashMap<>();
 
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether a listener translates between IPv4 and IPv6. Even targets on this host then need a source address. */
+    /** Whether any listener translates between IPv4 and IPv6. If so, local targets need a NAT source address too. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -74,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * After a restart, call this for every listener before {@link #startRouting}. Otherwise that method would clear
-     * source addresses that translation between IPv4 and IPv6 still needs.
+     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
+     * {@link #startRouting}, which would otherwise clear source addresses that are in use.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -103,8 +105,8 @@ final class SourceNat {
     }
 
     /**
-     * Creates the index of NAT source ports early, for full NAT flows that peers replicate to this node. These flows
-     * can arrive before this node has a full NAT listener of its own, for example while it joins a cluster.
+     * Creates the index of NAT source ports. Flows replicated from peers may need it before this node has a full NAT
+     * listener.
      */
     synchronized void createPortIndex() {
         try {
@@ -138,9 +140,8 @@ final class SourceNat {
     }
 
     /**
-     * Deletes the UDP flows whose NAT source address the host has lost. These broken flows might never expire, because
-     * each datagram from the client keeps them alive. TCP connections are kept, as in the kernel, because the address
-     * may come back.
+     * Deletes UDP flows if their NAT source address was removed from the host, because client traffic could keep them
+     * alive forever. Like the kernel, keeps TCP connections, because the address may come back.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {

@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The result of a trial load of the BPF programs that a configuration needs. It has one message for each program that
- * the kernel refuses. A trial load uses its own maps, and does not attach or pin anything.
+ * The errors from test-loading the BPF programs that a configuration needs. The test uses its own maps, and does not
+ * attach or pin anything.
  *
- * @param stoppers refusals that prevent the node from starting
- * @param losses refusals that only disable a feature
+ * @param stoppers errors that prevent the node from starting
+ * @param losses errors that only disable a feature
  */
 public record TrialLoad(List<String> stoppers, List<String> losses) {
 

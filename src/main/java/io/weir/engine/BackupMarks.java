@@ -21,7 +21,11 @@ public final class BackupMarks {
         return AnnotatedList.of(group, backups, Set.of());
     }
 
-    /** {@code targets} must be the list that {@link #attach} returned, because a copy has no marks. */
+    /**
+     * Whether the target is a backup.
+     *
+     * @param targets the list instance that {@link #attach} returned; a copy would lose the SRV backup flags
+     */
     public static boolean isBackup(Group group, List<TargetStatus> targets, TargetStatus target) {
         Set<Endpoint> marked = AnnotatedList.note(targets, Set.of());
         return group.options(target.target()).backup()

@@ -38,7 +38,7 @@ public record DrainStatus(
         CANCELLED
     }
 
-    /** Returns a copy of this status in the state CANCELLED, to report a drain that the engine has discarded. */
+    /** Returns a copy of this status in the state CANCELLED. */
     public DrainStatus cancelled(long now) {
         return new DrainStatus(
                 target, State.CANCELLED, since, OptionalLong.of(now), timeout, current, initial, uncounted);

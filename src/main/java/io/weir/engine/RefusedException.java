@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** A command contradicts the current state, and has changed nothing. The message is one line for the operator. */
+/** Thrown if a command conflicts with the current state. Nothing was changed. The message is a single line. */
 public final class RefusedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

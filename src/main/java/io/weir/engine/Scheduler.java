@@ -53,7 +53,7 @@ public final class Scheduler implements AutoCloseable {
         return add(name, NO_DELAY, RETRY_DELAY, task, true);
     }
 
-    /** After the consumer fails, the next event follows without a pause. */
+    /** Passes each event to the consumer. If the consumer throws, the next event follows without a pause. */
     public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
         Task consumeNext = () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer);
         return add(name, NO_DELAY, Duration.ZERO, consumeNext, true);

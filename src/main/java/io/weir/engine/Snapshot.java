@@ -91,7 +91,7 @@ public record Snapshot(
             if (routes == other.routes && sniRoutes.isEmpty() && other.sniRoutes.isEmpty()) {
                 return weights(0, 1).equals(other.weights(0, 1)); // only the default groups can differ
             }
-            // A change usually replaces few of a proxy's groups, so skip the identical groups at both ends.
+            // Skip the common prefix and suffix of the two group lists, because usually only a few groups change.
             int start = 0;
             int end = groupCount();
             int otherEnd = other.groupCount();
@@ -184,8 +184,8 @@ public record Snapshot(
     }
 
     /**
-     * Compares {@code others} with {@link #proxies} by the identity of the elements. If only counters have changed, a
-     * new snapshot reuses the elements of the snapshot before it.
+     * Whether {@code others} has the same instances as {@link #proxies}. Snapshots share these instances if only
+     * counters have changed.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         return proxies.size() == others.size()

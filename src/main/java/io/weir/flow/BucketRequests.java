@@ -19,8 +19,8 @@ final class BucketRequests {
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
     /**
-     * This node's hash buckets for the flows that both nodes claim to own. The peer puts the same flows into other
-     * buckets, because each node hashes with its own key.
+     * The hash buckets of the flows that both this node and the peer claim to own. The bucket numbers are computed with
+     * this node's hash key, not the peer's.
      */
     private BitSet contestedHere = new BitSet();
 

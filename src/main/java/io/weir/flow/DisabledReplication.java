@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Used if flow replication is disabled. A SILENCE frame tells each peer to drop its replicas of this node's flows. The
- * frame may be lost, and a peer forgets it after declaring this node dead. So SILENCE is repeated in response to the
- * frames that peers send every second.
+ * Used if flow replication is disabled. It sends SILENCE frames, which tell peers to drop their replicas of this node's
+ * flows. It repeats SILENCE in reply to a peer's periodic frames, because the peer may have missed it, or forgotten it
+ * after declaring this node dead.
  */
 public final class DisabledReplication implements Replication {
 

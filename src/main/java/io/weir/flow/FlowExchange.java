@@ -100,7 +100,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** After a clean shutdown, the peer's data path may keep running, so its flows are taken over only later. */
+    /** Handles a peer's clean shutdown. The takeover of its flows is delayed, as its data path may keep running. */
     void left(NodeId peer, long now) {
         down(peer);
         orphans.absent(peer, now);
@@ -178,7 +178,7 @@ final class FlowExchange {
         }
     }
 
-    /** Called when some of this node's flow events were lost. */
+    /** Resends all flows to the peers, after some of this node's flow events were lost. */
     void lost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));

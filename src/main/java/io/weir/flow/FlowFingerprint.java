@@ -33,8 +33,8 @@ final class FlowFingerprint {
         long withClient = add(mix(secret + protocolAndPorts), flow.client().address());
         long identity = add(withClient, flow.vip().address()) & ~DETAIL_MASK;
         Endpoint target = flow.target();
-        // Mix the identity into the target's hash. A bucket's checksum is the XOR of its flows' hashes, and would
-        // otherwise stay the same if two flows swapped their targets.
+        // Hash the target together with the flow's identity. Otherwise the XOR checksum of a bucket would not change if
+        // two flows swapped their targets.
         long destination = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
                 & DETAIL_MASK
                 & ~1;

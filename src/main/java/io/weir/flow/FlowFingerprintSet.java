@@ -59,8 +59,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Warms the CPU cache with the table slots of the next few hashes. Call this in each iteration of a loop over the
-     * hashes. Loading all slots at once would touch more pages than the TLB holds.
+     * Loads the table slots of the next few fingerprints into the CPU cache. Call this in each iteration of a loop over
+     * {@code fingerprints}. The batches are small, so that their pages fit into the TLB.
      */
     void prefetch(long[] fingerprints, int index) {
         if ((index & PREFETCHED - 1) == 0) {
@@ -85,7 +85,7 @@ final class FlowFingerprintSet {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
 
-    /** Adds a flow, replacing any flow with the same protocol, client and VIP. The flow is then not flagged. */
+    /** Adds a flow, replacing any flow with the same protocol, client and VIP. Clears the mark set by {@link #flag}. */
     void put(long fingerprint) {
         int slot = slot(fingerprint);
         long before = slots.get(slot) & ~GENERATION;
@@ -102,7 +102,10 @@ final class FlowFingerprintSet {
         }
     }
 
-    /** A flow stays flagged until it is replaced or removed. The flags take one bit of heap per slot. */
+    /**
+     * Marks flows, so that {@link #unflag} reports their hash buckets. Replacing or removing a flow clears its mark.
+     * The marks take one bit of heap per slot.
+     */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);
@@ -115,7 +118,7 @@ final class FlowFingerprintSet {
         return !flagged.isEmpty();
     }
 
-    /** Clears the flags in the given hash buckets, and returns those buckets that had a flagged flow. */
+    /** Clears the marks set by {@link #flag} in these hash buckets. Returns the buckets that had a marked flow. */
     BitSet unflag(BitSet buckets) {
         BitSet found = new BitSet();
         for (int slot = flagged.nextSetBit(0); slot >= 0; slot = flagged.nextSetBit(slot + 1)) {

@@ -38,8 +38,9 @@ record FlowOwners(
     }
 
     /**
-     * Events from different CPUs arrive out of order, so the flow may already have been reported as closed. Nothing is
-     * sent in that case, because the peers would recreate the flow.
+     * Sends a flow's new FIN and RST flags to the peers, unless the flow was already reported as closed. That can
+     * happen because events from different CPUs arrive out of order. A late update would recreate the flow on the
+     * peers.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (index.flows().containsAsIs(index.flows().of(flow))) {
@@ -63,8 +64,8 @@ record FlowOwners(
     }
 
     /**
-     * Handles a new flow that reuses the addresses and ports of an old flow. A peer normally overwrites the old flow. A
-     * peer that does not support the new flow never receives it, and so needs a close event for the old flow.
+     * Reports an old flow as closed when a new flow reuses its addresses and ports. The report goes only to peers whose
+     * version does not support the new flow. On other peers, the new flow overwrites the old one.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
@@ -92,7 +93,7 @@ record FlowOwners(
         return newestKindOf(peer).covers(index.kindOf(flow));
     }
 
-    /** A flow's hash bucket differs between nodes, because each node has its own hash key. */
+    /** Returns the flow's hash bucket under this node's hash key. Each node has a different key. */
     int ownBucket(FlowRecord flow) {
         return FlowFingerprint.bucket(index.flows().of(flow));
     }

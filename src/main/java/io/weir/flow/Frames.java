@@ -49,7 +49,7 @@ public final class Frames {
 
     public static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         int count = in.getChar();
-        // The count is untrusted, so allocate only for as many 7-byte elements as fit into the rest of the frame.
+        // The count is untrusted, so limit the initial capacity by the bytes left, assuming 7 bytes per element.
         List<T> elements = new ArrayList<>(Math.min(count, in.remaining() / 7));
         for (int i = 0; i < count; i++) {
             elements.add(element.apply(in));

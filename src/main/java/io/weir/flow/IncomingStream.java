@@ -48,7 +48,7 @@ final class IncomingStream {
     long repairs;
     long restarts;
 
-    /** Counts the frames of the initial sync, and the HELLO frames that the peer repeats while it prepares the sync. */
+    /** A counter that grows while the peer prepares or sends the initial copy of its flows. */
     long progress;
 
     IncomingStream(NodeId owner, FlowOwners owners, Consumer<FlowFrame.Answer> answers) {
@@ -110,9 +110,9 @@ final class IncomingStream {
         } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
         } else if (state == State.LOST || state == State.SILENT) {
-            // No stream is active. In state SILENT, this frame suggests that the peer has enabled replication again.
+            // No stream is active, so ask for a new one. A SILENT peer may have enabled replication again.
             sendRestartRequest(frame.stream(), now);
-        } else if (frame.stream() == stream) { // frames of earlier streams are ignored
+        } else if (frame.stream() == stream) {
             apply(frame, now);
         }
     }

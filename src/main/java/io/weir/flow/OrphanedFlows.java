@@ -55,8 +55,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The node that just died may not have taken over its share of the flows of "other", so divide them
-                // again.
+                // Redistribute the flows of "other", a node that left earlier. The node that just died may not have
+                // taken over its share.
                 claim(other, survivors);
             }
         });

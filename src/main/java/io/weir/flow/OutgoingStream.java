@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class OutgoingStream {
 
-    /** Enough for ten seconds at 10,000 flow events per second. */
+    /** The limit on unacknowledged data. It covers ten seconds at 10,000 flow events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
     /** A flow table scan pauses while this many frames are unacknowledged. This keeps scans from delaying events. */
@@ -98,7 +98,7 @@ final class OutgoingStream {
         sendHello(now);
     }
 
-    /** Some of the sent flows may not be acknowledged yet. */
+    /** Whether all flows have been sent to the peer, even if some are not acknowledged yet. */
     boolean hasSentAll() {
         return state == State.LIVE || state == State.REPAIRING;
     }
@@ -111,7 +111,7 @@ final class OutgoingStream {
         return own.hidden();
     }
 
-    /** Counts the flows that the peer may lack: the unacknowledged ones, and those that its version cannot store. */
+    /** Counts the flows that the peer may lack: unacknowledged flows, and flows that the peer does not support. */
     long unacknowledged() {
         return own.hidden() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
     }
@@ -136,8 +136,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // Start a new frame if the current one is old. The peer computes the ages of all flows in a frame from the
-        // time at which the first flow was added, and would overestimate the age of a flow that is added much later.
+        // Add the flow to the current frame only if the frame is recent. A frame has one timestamp for all its flows,
+        // so a flow added much later would look too old to the peer.
         if (now - batchSince <= SCAN_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }
@@ -201,8 +201,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // The initial sync to this peer may have to wait until a scan for other peers ends. Repeat HELLO meanwhile.
-        // Otherwise the peer would stop waiting for our flows, and report itself ready without them.
+        // Repeat HELLO while the initial sync waits for another table scan to end. Otherwise the peer would time out,
+        // and report itself ready without this node's flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

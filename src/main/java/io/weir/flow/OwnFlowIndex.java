@@ -56,7 +56,7 @@ final class OwnFlowIndex {
         return flows.size() > 0 && flows.contains(flows.of(flow));
     }
 
-    /** Returns the kind of this node's own flow that has the same addresses and ports. */
+    /** Looks up the local flow with the same addresses and ports as {@code flow}, and returns its kind. */
     FlowKind kindOf(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         return special.entrySet().stream()

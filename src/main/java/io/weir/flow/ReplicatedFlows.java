@@ -29,9 +29,8 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * Decides who keeps a flow that both this node and the peer claim to own. This node gives the flow up if its own
-     * idle time exceeds the peer's idle time by this margin. Idle times are compared in whole seconds. The comparison
-     * is repeated at growing intervals.
+     * If this node and the peer both claim a flow, they compare its idle times in whole seconds. This node gives the
+     * flow up if its own idle time is longer by this margin.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -44,8 +43,8 @@ final class ReplicatedFlows {
     private static final int FREE_PART = 16;
 
     /**
-     * The limit for one peer's flow hashes, as a multiple of the replica table's size. A peer with more flows counts as
-     * out of sync. The missing flows are requested once 1/16 of the limit is free again.
+     * This node tracks at most this many flows of one peer per slot of the replica table. A peer with more flows counts
+     * as out of sync, until the tracked count falls to 15/16 of the limit.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -74,10 +73,10 @@ final class ReplicatedFlows {
     /** Whether the peer has reported more flows than this node can track. If so, the flow checksums cannot match. */
     private boolean overfull;
 
-    // For ReplicationStatus, these fields count the peer's flows that got no replica.
-    long refused; // there was no room
-    long kept; // this node forwards the flow itself
-    long unknown; // the flow's target is not configured on this node
+    // These fields count the peer's flows for ReplicationStatus.
+    long refused; // flows for which this node had no room
+    long kept; // flows not stored as replicas, because this node forwards them itself
+    long unknown; // flows whose target or proxy is not configured on this node
 
     ReplicatedFlows(NodeId owner, FlowOwners owners) {
         this.owner = owner;
@@ -109,7 +108,7 @@ final class ReplicatedFlows {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /** The dead peer's replicas stay in the kernel, so that this node can take the flows over. */
+    /** Handles the peer's death. Its replicated flows stay in the kernel, so that this node can take them over. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
@@ -168,7 +167,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Restores a replica that may have been overwritten by another peer's flow with the same addresses and ports. */
+    /** Asks the peer to resend a flow. Another peer's flow with the same key may have overwritten the replica. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -224,7 +223,7 @@ final class ReplicatedFlows {
             }
             NodeId other = owners.otherOwner(owner, flow).orElse(null);
             if (other == null) {
-                owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's replica
+                owners.requestFromOthers(owner, flow); // refetch any replica that this one has overwritten
                 return true;
             }
             List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -288,8 +287,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * {@link #apply} uses only the last change of each flow, and so skips a FIN or RST that precedes a close event.
-     * This method applies the skipped change. Otherwise this node's own copy of the flow would stay open.
+     * Applies the FIN or RST update that precedes the close event at {@code index}. {@link #apply} skips that update,
+     * because it uses only each flow's last change. Without the update, this node's own copy of the flow would stay
+     * open.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -339,7 +339,11 @@ final class ReplicatedFlows {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
 
-    /** Stores replicas of the open flows. {@code contested} lists those that this node also forwards itself. */
+    /**
+     * Stores replicas of the peer's open flows.
+     *
+     * @param contested the flows in {@code open} that this node also forwards itself
+     */
     private void put(List<FlowRecord> open, List<FlowRecord> contested, long now) {
         Result result = shadows.put(owner, open);
         refused += result.refused().size();
@@ -347,8 +351,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // This node and the peer both claim the flows in result.kept(). Request them again later to decide on one
-        // owner. Skip a flow if the peer cannot store a replica of it, because the peer would never give it up.
+        // Both this node and the peer claim the flows in result.kept(). Request them again later to decide on one
+        // owner. Skip flows that the peer cannot store as replicas, because the peer never gives up such flows.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -16,7 +16,7 @@ public interface Replication {
     /** Blocks while the input queue is full, which slows the peer down. */
     void frame(NodeId peer, byte[] frame);
 
-    /** Only the link is down. The peer itself may still be alive. */
+    /** Reports that the link to a peer is down. The peer itself may still be alive. */
     void down(NodeId peer);
 
     /** Reports that a peer has shut down cleanly. The peer may return, and its data path may keep forwarding. */

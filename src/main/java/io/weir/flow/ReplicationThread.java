@@ -120,7 +120,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         enqueue(now -> exchange.dead(peer, living, now));
     }
 
-    /** Sets the addresses of this host that could be VIPs. Call this at startup, and whenever they change. */
+    /** Reports this host's addresses, in order to detect VIP moves. Call this at startup and after each change. */
     public void addresses(Set<IpAddress> current) {
         enqueue(now -> exchange.vipMoves.update(current, now));
     }
@@ -244,7 +244,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if the error repeats
     }
 
-    /** The replicas of the peers' flows stay in the kernel. */
+    /** Stops the replication thread. The replicas of the peers' flows stay in the kernel. */
     @Override
     public void close() {
         closed = true;

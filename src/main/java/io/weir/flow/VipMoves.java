@@ -10,16 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move with their next
- * packet. Idle ones would stay on the old node, where the new node's limits and admin commands cannot see them.
+ * Transfers idle TCP connections to the node that their VIP has moved to, so that its limits and admin commands cover
+ * them. Active connections move by themselves with their next packet.
  *
  * <p>A node that gains an address takes over the flows to that address. A node that loses an address sends TCP probes
- * to the endpoints of its idle flows. Their replies reach the new node, which then takes over the flows. The probes
- * also cover setups in which only a floating gateway address moves, and not the VIP itself.
+ * on its idle connections. The replies reach the new node, which then takes over the flows. The probes also work if
+ * only a floating gateway address moves.
  *
- * <p>In a cloud, the traffic moves seconds after the address. Until then, replies to probes reach the old node, which
- * therefore keeps the flows or takes them back. So once the traffic has moved, the new node repeats the takeover and
- * sends its own probes; see {@link #routed}.
+ * <p>In a cloud, traffic still reaches the old node for seconds after the address has moved. So the new node repeats
+ * the takeover and sends its own probes once the traffic is rerouted; see {@link #routed}.
  */
 final class VipMoves {
 
@@ -41,7 +40,7 @@ final class VipMoves {
         this.shadows = shadows;
     }
 
-    /** Updates the set of possible VIPs on this host. Each added or removed address is treated as a VIP that moved. */
+    /** Updates this host's addresses. Each added or removed address is treated as a VIP that has moved. */
     void update(Set<IpAddress> current, long now) {
         Set<IpAddress> before = addresses.orElse(current);
         addresses = Optional.of(current);
@@ -55,8 +54,8 @@ final class VipMoves {
 
     void routed(Set<IpAddress> moved, long now) {
         gained.addAll(moved);
-        // The old and the new node may both have kept a flow, if both saw its last packets at about the same time. So
-        // probe the flow's endpoints. The node that receives an endpoint's reply becomes the only owner.
+        // After a VIP move, two nodes may both own a flow. Probe the connections to resolve that: the node that
+        // receives the reply becomes the only owner.
         needsProbes = true;
         changedAt = now;
     }
@@ -77,7 +76,10 @@ final class VipMoves {
         }
     }
 
-    /** Closed flows are excluded. If this node took them over, both the old owner and this node would log them. */
+    /**
+     * Whether this is an open TCP flow whose VIP has moved to this node. Closed flows are not taken over, because two
+     * nodes would then log them.
+     */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -146,7 +146,7 @@ public final class FileChanges implements AutoCloseable {
 
     private void addEntry(int watch, int mask, String name, Set<DirectoryEntry> entries) {
         Path directory = directories.get(watch);
-        // A new regular file is complete only when its writer closes it. Links and directories are complete at once.
+        // Ignore the creation of a regular file, because the file is complete only when its writer closes it.
         if (directory != null
                 && ((mask & CREATE) == 0 || !Files.isRegularFile(directory.resolve(name), LinkOption.NOFOLLOW_LINKS))) {
             entries.add(new DirectoryEntry(directory, name));

@@ -21,7 +21,6 @@ public final class KernelFile {
         }
     }
 
-    /** Returns the content without the final newline. */
     public static String text(String path) {
         return String.join("\n", lines(path));
     }

@@ -34,7 +34,10 @@ public final class NativeFunction {
 
     private static final int WORDS = 7;
 
-    /** Declares all arguments as pointers, because Java keeps only a pointer argument's memory alive during a call. */
+    /**
+     * The handle for all calls. Every argument is declared as a pointer, so that Java keeps the memory of real pointer
+     * arguments alive during the call.
+     */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
             Linker.Option.captureCallState("errno"),

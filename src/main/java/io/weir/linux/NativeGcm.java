@@ -91,7 +91,7 @@ public final class NativeGcm {
         }
     }
 
-    /** Works in place on {@code text}, which holds the data followed by the authentication tag. */
+    /** Encrypts or decrypts {@code text} in place. {@code text} holds the data, followed by the authentication tag. */
     private boolean apply(boolean encrypt, byte[] key, byte[] nonce, MemorySegment text, Arena arena) {
         int length = (int) text.byteSize() - TAG_BYTES;
         MemorySegment tag = text.asSlice(length);

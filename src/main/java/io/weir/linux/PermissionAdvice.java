@@ -21,7 +21,7 @@ public final class PermissionAdvice {
     private static final long PERFMON = 1L << 38;
     private static final long BPF = 1L << 39;
 
-    /** What the symlink /proc/PID/ns/user points to in the host's user namespace (PROC_USER_INIT_INO in the kernel). */
+    /** The link target of /proc/PID/ns/user for a process in the host's user namespace (PROC_USER_INIT_INO). */
     private static final String HOST_USER_NAMESPACE = "user:[4026531837]";
 
     private PermissionAdvice() {}
@@ -45,7 +45,10 @@ public final class PermissionAdvice {
         return hasCapabilities ? REFUSED : MISSING;
     }
 
-    /** Takes the lines of /proc/PID/status, and the link target of /proc/PID/ns/user. */
+    /**
+     * @param status the lines of /proc/PID/status
+     * @param userNamespace the link target of /proc/PID/ns/user
+     */
     static boolean hasCapabilities(List<String> status, String userNamespace) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Matches the elements of a list to those of an earlier version of the list, by object identity. In the common case
- * that the lists differ in only one place, this takes one pass and no hashing.
+ * Compares two versions of a list, and finds each element's old index by object identity. If the lists differ in only
+ * one place, this takes one pass and no hashing.
  */
 public final class Alignment {
 
@@ -40,7 +40,7 @@ public final class Alignment {
         return positions;
     }
 
-    /** Returns the removed elements: those of {@code before} whose index is not in {@code positions}. */
+    /** Returns the elements that were removed from {@code before}. {@code positions} is the result of {@link #of}. */
     public static <T> List<T> missing(List<T> before, int[] positions) {
         boolean[] kept = new boolean[before.size()];
         for (int position : positions) {

@@ -34,7 +34,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The key of a note is that note's default value, such as {@code CheckOptions.NONE}. */
+    /** The values attached to this list. Each is looked up by its default, such as {@code CheckOptions.NONE}. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -43,10 +43,10 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Attaches {@code note} to a list. For example, {@code of(codes, options, CheckOptions.NONE)} attaches {@code
-     * options}, and {@code note(list, CheckOptions.NONE)} reads them back.
+     * Returns a copy of a list with the extra value {@code note} attached. Other attached values are kept.
      *
-     * @param defaultValue the note's default, which also serves as its lookup key. Notes with other keys are kept
+     * @param defaultValue the key with which {@link #note} looks up the value, such as {@code CheckOptions.NONE}. The
+     *     lookup returns this key itself if no value is attached
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && note.equals(defaultValue)) {

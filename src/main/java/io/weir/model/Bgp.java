@@ -13,7 +13,10 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
 
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
-    /** The kernel routes by the tables 253 to 255. There, Weir's blackhole routes for the VIPs would drop traffic. */
+    /**
+     * The highest routing table that Weir may use for BGP. The kernel forwards traffic with the tables 253 to 255, so
+     * Weir must not put its blackhole routes there.
+     */
     public static final int LAST_TABLE = 252;
 
     public Bgp {

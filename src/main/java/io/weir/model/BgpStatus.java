@@ -18,7 +18,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
     }
 
-    /** Returns the routes to the source NAT addresses. They are a hidden field; see {@link AnnotatedList}. */
+    /** Returns the BGP routes to the source NAT addresses. */
     public List<Source> sources() {
         return AnnotatedList.note(vips, List.of());
     }

@@ -15,14 +15,14 @@ public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always returns an empty set, because no link-local target needs the TC hook. Kept for API compatibility. */
+    /** Always returns an empty set. This method remains only for API compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
 
     /**
-     * Weir sees replies only on the interfaces that it is attached to. So if {@code :reply-interfaces} is set, a
-     * link-local target must be on one of those interfaces, or on a listener's interface.
+     * Reports link-local targets that differ only in their interface. Also reports a link-local target if Weir is not
+     * attached to its interface, because Weir would miss the target's replies.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

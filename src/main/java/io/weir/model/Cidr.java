@@ -41,7 +41,7 @@ public record Cidr(IpAddress address, int prefixLength) {
         return other.family() == address.family() && mask(other, prefixLength).equals(address);
     }
 
-    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
+    /** Overridden because a record's generated equals() is slow until the JIT compiler optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other

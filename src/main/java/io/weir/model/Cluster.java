@@ -140,18 +140,18 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. This is a hidden field; see {@link AnnotatedList}. */
+    /** Whether the bind address is configured explicitly or detected automatically. */
     private enum Binding {
         AS_WRITTEN,
         AUTO
     }
 
-    /** Whether the node ignores {@link #bindAddress} and detects its bind address from the list of seeds. */
+    /** Whether {@code :bind-address} is {@code :auto}. If so, the node ignores {@link #bindAddress}. */
     public boolean findsBindAddress() {
         return AnnotatedList.note(seeds, Binding.AS_WRITTEN) == Binding.AUTO;
     }
 
-    /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
+    /** Returns a copy with the given bind address. An empty address selects automatic detection. */
     public Cluster withBindAddress(Optional<IpAddress> address) {
         Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
         List<Seed> annotated = AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN);

@@ -27,7 +27,7 @@ public sealed interface Contradiction {
     /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
-    /** A group's weights do not add up to 100. Weir never reports this error, because any sum is valid. */
+    /** Unused: Weir no longer requires a group's weights to add up to 100. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}
@@ -38,12 +38,9 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** The target is not on its clients' interface. Weir never reports this error. */
+            /** Unused: Weir no longer requires a link-local target to be on the same interface as its clients. */
             NEEDS_TC,
-            /**
-             * The target's interface is not in {@code :reply-interfaces}, so Weir would not see the target's replies.
-             * They would be lost, because the kernel never forwards link-local packets.
-             */
+            /** The link-local target's interface is not in {@code :reply-interfaces}, so its replies would be lost. */
             REPLIES_MISSED,
             /** Another link-local target has the same address and port, and differs only in its interface. */
             ALIKE
@@ -61,7 +58,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target has the address ::1. Weir never reports this error, because all modes support that address. */
+    /** Unused: Weir no longer refuses targets with the loopback address ::1. */
     record Loopback(int proxy, Endpoint target) implements Contradiction {
 
         public String text() {
@@ -74,7 +71,7 @@ public sealed interface Contradiction {
         public enum Why {
             /** The target omits its port, which is allowed only if the listener has several ports. */
             ONE_LISTENER_PORT,
-            /** The target's health check needs a port. */
+            /** The target cannot be health-checked, because neither the target nor its check specifies a port. */
             CHECKED
         }
 

@@ -38,7 +38,7 @@ public sealed interface Destination {
     }
 
     /**
-     * A target that is given by host name, or a {@link TargetSource} (SRV records or a file) that lists targets.
+     * A destination that must be looked up: either a host name or a {@link TargetSource} (SRV records or a file).
      *
      * @param host a DNS name, or the {@link TargetSource#text}
      * @param port 1 to 65535, or 0 for the port that the client connected to. Always 0 for a target source

@@ -9,7 +9,7 @@ public final class DisjointPorts<T> {
 
     private final TreeMap<PortRange, T> owners = new TreeMap<>();
 
-    /** Adds the range and returns empty. If it overlaps another range, adds nothing and returns that range's owner. */
+    /** Adds a port range and returns empty. On an overlap, adds nothing and returns the existing range's owner. */
     public Optional<T> add(PortRange ports, T owner) {
         Map.Entry<PortRange, T> below = owners.floorEntry(new PortRange(ports.last(), PortRange.MAX_PORT));
         if (below != null && below.getKey().overlaps(ports)) {

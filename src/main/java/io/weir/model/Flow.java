@@ -39,7 +39,7 @@ public record Flow(
     }
 
     public enum State {
-        /** An open connection, even if it is idle or one end has closed it. */
+        /** The connection is open. This includes idle and half-closed connections. */
         ESTABLISHED,
         /** The connection was reset, or closed by both ends. Its record is kept to forward late packets. */
         CLOSING
@@ -68,9 +68,10 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * The values that join (splice) two TCP connections into one. For SNI routing, the data path first accepts the
-     * client's connection itself, reads the TLS ClientHello, and then connects to the target. The values never change
-     * during a connection, so they also tell apart connections that reuse the same ports.
+     * The translation between the client's and the target's TCP connection. For SNI routing, the data path makes a
+     * separate handshake with each side, so sequence numbers and window scales differ.
+     *
+     * <p>These values are constant for a connection, so they also distinguish connections that reuse the same ports.
      *
      * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
      *     modulo 2^32

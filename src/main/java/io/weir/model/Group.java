@@ -12,7 +12,10 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** In groups up to this size, users often mean weights as percentages. Weir notes a sum that just misses 100. */
+    /**
+     * The largest group whose weights are probably meant as percentages. Weir warns if such weights add up to about
+     * 100, but not exactly 100.
+     */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -58,7 +61,7 @@ public record Group(List<Target> targets) {
         return new Group(AnnotatedList.of(targets, own, Set.of()));
     }
 
-    /** Returns a copy with a new target list. Targets that remain keep their settings, including {@link #optional}. */
+    /** Returns a copy with a new target list. Targets in both the old and the new list keep their settings. */
     public Group withTargets(List<Target> others) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
         kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));

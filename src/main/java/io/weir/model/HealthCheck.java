@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
-     * codes} is an {@link AnnotatedList}, which carries its own options.
+     * Returns a copy with new expected HTTP statuses. If {@code codes} is an {@link AnnotatedList}, the options
+     * attached to that list also replace this check's {@link #options()}.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

@@ -22,13 +22,13 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The extra bytes if a target defines its own health check. A reload holds each such check as text. */
+    /** The extra heap bytes for a target that defines its own health check. */
     private static final long OWN_CHECK = 2_500;
 
-    /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
+    /** The extra heap bytes for each address that a target's host name resolves to. */
     private static final long ADDRESS = 200;
 
-    /** The part of the base cost {@link #NODE} that is reserved for addresses resolved by DNS. */
+    /** The heap bytes that are always reserved for DNS results. They are included in {@link #NODE}. */
     private static final long NODE_ADDRESSES = 1 << 20;
 
     /** The heap bytes for one prefix in :allow or :deny, allowing for two copies during a reload. */
@@ -37,11 +37,11 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * The heap that remains for resolved addresses. The estimate for the configuration already includes one address per
-     * host name.
+     * The heap budget for the addresses that host names resolve to. A name's first address is not counted here, because
+     * it is part of the configuration's heap estimate.
      *
-     * @param bytes the bytes available for all additional addresses
-     * @param each the bytes that each additional address costs, by host name
+     * @param bytes the total budget in bytes
+     * @param each maps each host name to the cost of one address, in bytes
      */
     public record AddressRoom(long bytes, Map<String, Long> each) {
 
@@ -92,7 +92,7 @@ public final class HeapNeed {
 
     /** Returns an upper bound for the heap bytes that one target group adds. */
     public static long of(Group group, Settings settings) {
-        return configBytes(group) + group.targets().size() * proxyTarget(true); // the worst case: with health checks
+        return configBytes(group) + group.targets().size() * proxyTarget(true); // assume that all are health-checked
     }
 
     /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** The factors are 10 bytes per character of the path, and 40 bytes per HTTP status. */
+    /** Estimates a check's heap use: a base cost, 10 bytes per path character, and 40 bytes per HTTP status. */
     private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

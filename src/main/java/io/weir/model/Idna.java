@@ -7,9 +7,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Maps a domain name as browsers do before they encode it (UTS #46, nontransitional). {@link java.net.IDN} is not used,
- * because its rules of 2003 turn faß.de into the different domain fass.de. ICU has the current rules, but would double
- * the size of Weir's dependencies.
+ * Normalizes a Unicode domain name as browsers do (UTS #46, nontransitional). {@link java.net.IDN} is outdated: it
+ * turns faß.de into fass.de, a different domain. The ICU library would double the size of Weir's dependencies.
  */
 final class Idna {
 

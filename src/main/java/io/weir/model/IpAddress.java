@@ -119,7 +119,10 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return family == Family.V4 && port >= 0 ? dottedQuad(port) : beforePort() + ":" + port;
     }
 
-    /** Omits a negative port. Uses an array, because concatenation is several times slower without the C2 compiler. */
+    /**
+     * Formats the IPv4 address, followed by the port unless the port is negative. The text is built in a byte array,
+     * because string concatenation is several times slower without the JVM's C2 compiler.
+     */
     private String dottedQuad(int port) {
         byte[] text = new byte["255.255.255.255:2147483647 ".length()];
         int start = port < 0 ? text.length : prepend(text, text.length, ':', port);
@@ -134,7 +137,8 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         int start = end;
         int rest = number;
         do {
-            int tenth = (int) (rest * 0xcccccccdL >>> 35); // rest / 10; the C1 compiler would use a slow division
+            // Compute rest / 10 by multiplication, because the JVM's C1 compiler would emit a slow division.
+            int tenth = (int) (rest * 0xcccccccdL >>> 35);
             text[--start] = (byte) ('0' + rest - 10 * tenth);
             rest = tenth;
         } while (rest != 0);
@@ -183,7 +187,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     private static IpAddress parseDottedQuad(String text) {
         long bits = 0;
         int octets = 0;
-        int octet = -1; // no digit yet
+        int octet = -1; // -1 until the octet's first digit is read
         for (int i = 0; i <= text.length(); i++) {
             char next = i < text.length() ? text.charAt(i) : '.';
             if (next == '.' && octet >= 0) {

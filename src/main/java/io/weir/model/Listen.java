@@ -22,8 +22,8 @@ public record Listen(
         List<String> interfaces, List<PortRange> ports, Optional<IpAddress> address, Set<Protocol> protocols) {
 
     /**
-     * The maximum number of listeners. A port range is split into at most 30 blocks (see {@link PortRange#blocks}), and
-     * each block counts as one listener.
+     * The maximum number of listeners in the data path. A port range counts as up to 30 listeners (see {@link
+     * PortRange#blocks}).
      */
     public static final int MAX_LISTENERS = 65_536;
 
@@ -46,7 +46,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** The fields that were added after the first release; see {@link AnnotatedList}. */
+    /** Extra fields of Listen. Adding them as record components would break the API; see {@link AnnotatedList}. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -144,7 +144,7 @@ public record Listen(
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /** Counts this listener's BPF map entries: protocols × port ranges × VIPs (or × interfaces, if it has no VIP). */
+    /** Counts the combinations of VIP, port range and protocol. Without VIPs, interfaces are counted instead. */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

@@ -18,7 +18,10 @@ public final class LogPause {
         this.nanoClock = nanoClock;
     }
 
-    /** Passes {@code writer} a suffix for its log message, which states how many messages were suppressed. */
+    /**
+     * Calls {@code writer} to log a message, unless the last message was too recent. The writer gets a text to append,
+     * which states how many messages were suppressed.
+     */
     public synchronized void write(Consumer<String> writer) {
         long now = nanoClock.getAsLong();
         if (!isFirst && now - last < pause) {

@@ -20,10 +20,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
-    /**
-     * Compares the elements of two lists at one index, without computing the elements. True means that they are equal.
-     * False means that they may differ.
-     */
+    /** Cheaply tests whether two mapped lists have equal elements at an index. May return false for equal ones. */
     public static boolean haveSameItem(List<?> one, List<?> other, int index) {
         return one instanceof MappedList<?, ?> first
                 && other instanceof MappedList<?, ?> second

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The blocks of a PEM file (RFC 7468). Certificates and their key can be in one file, as with HAProxy. */
+/** Parses a PEM file (RFC 7468). One file may hold both the certificates and the private key, as in HAProxy. */
 public final class PemFile {
 
     private static final Pattern CERTIFICATE =

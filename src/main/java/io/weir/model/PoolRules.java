@@ -92,7 +92,7 @@ public final class PoolRules {
                         + "\": name its program under :commands in the settings of the node's file");
     }
 
-    /** Proxies that have identical allow and deny lists count only once towards the limit. */
+    /** Enforces {@link Prefixes#MAX}. If several proxies have the same allow and deny lists, the lists count once. */
     private Optional<Violation> tooManyPrefixes(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
         if ((pair.getFirst().isEmpty() && pair.getLast().isEmpty()) || !lists.add(pair)) {

@@ -33,7 +33,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a placeholder with only a file's path and checksum. The node fills in the prefixes later. */
+    /** Creates a placeholder for a prefix file that has not been read yet. The node loads the prefixes later. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

@@ -164,9 +164,9 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is unset, the proxy
-     * translates only if a VIP needs it. For example, an IPv6 VIP needs translation if the default group has only IPv4
-     * targets. A target given by host name counts as both IPv4 and IPv6.
+     * Whether full NAT translates between IPv4 and IPv6 (see {@link ProxyOption#CROSS_FAMILY}). By default, translation
+     * is on only if the default group has no target in a VIP's address family. A target given by host name counts as
+     * both IPv4 and IPv6.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
@@ -175,7 +175,10 @@ public record Proxy(
                                 .anyMatch(vip -> !Rules.mayServe(defaultGroup, vip.family())));
     }
 
-    /** Returns the configured source NAT addresses, sorted. If IPv4 or IPv6 has none, Weir chooses one itself. */
+    /**
+     * Returns the configured source NAT addresses, sorted. If the list lacks an address family, Weir chooses that
+     * family's source address itself.
+     */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();
         List<IpAddress> listed = option(ProxyOption.SOURCE_ADDRESSES).orElse(common);
@@ -197,7 +200,7 @@ public record Proxy(
         return groups().map(Group::targets).mapMulti(List::forEach);
     }
 
-    /** Like {@code targets().anyMatch(test)}, but faster. Every configuration change calls this for all proxies. */
+    /** Like {@code targets().anyMatch(test)}, but avoids streams, because it runs on every configuration change. */
     boolean hasTarget(Predicate<Target> test) {
         if (defaultGroup.hasTarget(test)) {
             return true;
@@ -224,7 +227,7 @@ public record Proxy(
         return listen.hasPorts() && hasTarget(Rules::omitsPort);
     }
 
-    /** Returns the host names of the proxy's targets, and the clients' host names in its source routes. */
+    /** Returns all host names that the proxy's targets and source routes use. */
     public Stream<String> hosts() {
         return withSourceHosts(names());
     }

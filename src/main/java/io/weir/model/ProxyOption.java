@@ -31,8 +31,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<WhenNoName> WHEN_NO_NAME = new ProxyOption<>("whenNoName", WhenNoName.DEFAULT);
 
     /**
-     * Whether programs on this host can connect to the proxy. If the listener has no address, they can also reach it at
-     * 127.0.0.1 and ::1.
+     * Whether programs on this host can connect to the proxy. A proxy without a VIP then also listens on 127.0.0.1 and
+     * ::1.
      */
     public static final ProxyOption<Boolean> LOCAL_CLIENTS = new ProxyOption<>("localClients", false);
 
@@ -91,7 +91,7 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
-    /** Whether a recovered target takes its traffic back from a backup automatically, without {@code weir undrain}. */
+    /** Whether traffic returns from a backup to a recovered target automatically, without {@code weir undrain}. */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
     /** The maximum for {@link #RETRIES}. The data path counts retries in four bits. */
@@ -117,7 +117,7 @@ public final class ProxyOption<T> {
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
     public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
-    /** The longest idle timeout, one week. It must stay far below the 49 days after which the data path clock wraps. */
+    /** The longest idle timeout: one week. This leaves a margin, as the data path's clock wraps after 49 days. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
     /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */

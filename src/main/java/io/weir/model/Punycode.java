@@ -54,10 +54,7 @@ final class Punycode {
         return encoded.toString();
     }
 
-    /**
-     * Appends a variable-length integer (RFC 3492, section 3.3). Each digit position has a threshold. Only the last
-     * digit is below its threshold, which marks the end of the number.
-     */
+    /** Appends a number in Punycode's variable-length encoding (RFC 3492, section 3.3). */
     private static void appendNumber(StringBuilder encoded, long number, int bias) {
         long rest = number;
         for (long place = BASE; ; place += BASE) {

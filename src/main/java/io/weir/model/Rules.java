@@ -26,7 +26,7 @@ public final class Rules {
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Listener, DisjointPorts<Integer>> ranges = new HashMap<>();
 
-    // The index and the properties of the proxy that is being checked.
+    // These fields describe the proxy that is currently being checked.
     private int index;
     private boolean hasPorts;
     private boolean hasTunnel;
@@ -39,8 +39,7 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy. It is used to save work: the unchanged parts of a proxy
-     *     are checked only for conflicts with other proxies
+     * @param before returns the last valid version of a proxy, so that unchanged parts need not be validated again
      */
     public static void check(
             List<Proxy> proxies,
@@ -67,7 +66,7 @@ public final class Rules {
                 found.accept(new Contradiction.NameTaken(i, first, proxy.name()));
             }
             if (!listenAsBefore) {
-                // A listener without :interfaces may use any interface, so check it on every configured interface.
+                // A listener without :interfaces may use any interface, so look for conflicts on all interfaces.
                 List<String> own = proxy.listen().interfaces();
                 rules.listeners(proxy.listen(), proxy.withLoopback(own.isEmpty() ? named : own));
             }
@@ -107,7 +106,7 @@ public final class Rules {
         sniRoutes(proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
-    /** A listener on a single port may lie within another listener's port range. The single port takes precedence. */
+    /** Reports port conflicts between proxies. A single port may lie inside a port range, and takes precedence. */
     private void listeners(Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
         List<Place> places = listen.address().isPresent()
@@ -126,7 +125,7 @@ public final class Rules {
         }
     }
 
-    /** Registers a listener, or returns the index of the proxy that has the same port or an overlapping range. */
+    /** Registers a listener. If its ports are already taken, returns the index of the conflicting proxy. */
     private Optional<Integer> register(Listener listener) {
         if (listener.ports().isOnePort()) {
             return Optional.ofNullable(listeners.putIfAbsent(listener, index));
@@ -136,7 +135,7 @@ public final class Rules {
     }
 
     private void sourceRoutes(List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
-        int[] known = Alignment.of(lastValid, routes); // -1 for a new route
+        int[] known = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
         Set<Source> fresh = new HashSet<>();
         for (int i = 0; i < known.length; i++) {
             if (known[i] < 0) {
@@ -169,7 +168,7 @@ public final class Rules {
     }
 
     private void sniRoutes(List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
-        int[] known = Alignment.of(lastValid, routes); // -1 for a new route
+        int[] known = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
         List<Family> families = vip.map(List::of).orElse(List.of());
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
@@ -188,7 +187,7 @@ public final class Rules {
         if (group.targets().size() > 1 && hasDuplicates(group)) {
             found.accept(new Contradiction.TargetTwice(index, place));
         }
-        if (!hasPorts) { // a target may omit its port only if the proxy listens on several
+        if (!hasPorts) { // a target may omit its port only if the proxy listens on several ports
             for (Target target : group.targets()) {
                 if (omitsPort(target)) {
                     found.accept(new NoPort(index, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
@@ -202,7 +201,7 @@ public final class Rules {
         }
     }
 
-    /** Compares texts only if the group has host names, because building the texts is slow. */
+    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do that. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -219,8 +218,8 @@ public final class Rules {
     }
 
     /**
-     * Detects weights that may be mistyped percentages, such as 50, 30 and 10. Returns their sum if it is not 100 and
-     * there are 2 to {@link Group#MAX_PERCENT_TARGETS} weights.
+     * Returns the sum of weights that look like mistyped percentages, such as 50, 30 and 10. The result is empty if the
+     * sum is 100. It is also empty for a single weight, or for more than {@link Group#MAX_PERCENT_TARGETS} weights.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();

@@ -39,7 +39,7 @@ public final class SavedText {
 
     public static String decode(byte[] bytes) throws NoTextException {
         String text = new String(bytes, charset(bytes));
-        if (text.indexOf(REPLACEMENT) >= 0) { // either the bytes are invalid, or the text really has this character
+        if (text.indexOf(REPLACEMENT) >= 0) { // U+FFFD usually means that the decoder found invalid bytes
             requireValid(bytes);
         }
         return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;

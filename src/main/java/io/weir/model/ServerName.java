@@ -26,7 +26,7 @@ record ServerName(String typed) {
     private static final Pattern FORBIDDEN = Pattern.compile(
             "[\\p{ASCII}\\p{C}\\p{Z}\\u2010-\\u201f\\u2212\\ufffc\\ufffd&&[^a-z0-9_\\-\\u200c\\u200d]]");
 
-    /** A zero-width joiner must follow a virama (a combining mark) or a cursive letter (RFC 5892, appendix A). */
+    /** Matches a misplaced zero-width joiner or non-joiner, which RFC 5892, appendix A, forbids. */
     private static final Pattern STRAY_JOINER = Pattern.compile(
             "(?<![\\p{M}\\p{IsArabic}\\p{IsSyriac}\\p{IsNko}\\p{IsMongolian}])\\u200c|(?<!\\p{M})\\u200d");
 
@@ -34,7 +34,7 @@ record ServerName(String typed) {
 
     /** @throws IllegalArgumentException if the text is not a valid server name */
     String normalised() {
-        // Refuse huge input before encoding it. The factor 4 leaves room for decomposed Unicode letters.
+        // Refuse huge input early. Allow 4 times the maximum length, because Unicode normalization can shorten a name.
         refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
         String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
         String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;

@@ -144,7 +144,7 @@ public record Settings(
         return changed(copy -> copy.control = other);
     }
 
-    /** The settings that were added after the first release; see {@link AnnotatedList}. */
+    /** Extra settings. Adding them as components of Settings would break the API; see {@link AnnotatedList}. */
     private record Hidden(
             List<IpAddress> sourceAddresses,
             List<Cidr> sourceNetworks,
@@ -205,7 +205,7 @@ public record Settings(
         return changed(copy -> copy.commands = Map.copyOf(other));
     }
 
-    /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
+    /** Whether the cluster replicates the configuration between nodes, as numbered versions (revisions). */
     public boolean revisions() {
         return hidden().revisions();
     }

@@ -9,7 +9,7 @@ import java.util.Set;
 /** Validates {@link Settings#sourceNetworks}, the prefixes that nodes announce by BGP for source NAT addresses. */
 public final class SourceNetworks {
 
-    /** A shorter prefix is probably a typo, and announcing it would hijack traffic. */
+    /** The shortest IPv4 prefix to announce by BGP. A shorter one is probably a typo, and would hijack traffic. */
     private static final int MIN_PREFIX_V4 = 16;
 
     private static final int MIN_PREFIX_V6 = 48;
@@ -17,8 +17,8 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. A safe address
-     * belongs to exactly one node. If that node fails, routers must send the address's traffic to another node.
+     * Returns a warning if a source NAT address is unsafe in a BGP cluster. A safe address is used by only one node. It
+     * must also be in {@code :source-networks}, so that replies reach another node after a failure.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /** Suggests corrections for misspelt words, such as configuration keys. */
 public final class Spelling {
 
-    /** Only this many leading characters are compared, to limit the cost. Every configuration key is shorter. */
+    /** Words are truncated to this length to keep comparisons cheap. No configuration key is this long. */
     private static final int MAX_COMPARED = 64;
 
     private Spelling() {}
@@ -28,13 +28,13 @@ public final class Spelling {
                 .orElseThrow();
     }
 
-    /** The candidate that is one edit away, if there is one. */
+    /** Returns the candidate that differs from {@code word} by a single typo, if any. */
     public static Optional<String> mistyped(String word, Collection<String> candidates) {
         return Optional.of(nearest(word, candidates))
                 .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
     }
 
-    /** Unifies synonyms, so that "error-threshold-pct" matches "error-rate-threshold". */
+    /** Splits a key at hyphens, and normalizes synonyms: for example, "pct" and "ratio" both become "rate". */
     private static Set<String> parts(String word) {
         return Arrays.stream(word.split("-"))
                 .map(part -> switch (part) {

@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * Text with which an operator selects targets, as an alternative to address:port. It can be a bare IP address, a host
- * name with an optional port, or a target's name from the configuration.
+ * Selects targets in an operator's command. The text is an IP address without a port, a host name with an optional
+ * port, or a target's configured name.
  */
 public record TargetName(String text) {
 
@@ -13,7 +13,7 @@ public record TargetName(String text) {
     private static final String NAME_AND_PORT =
             "(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?";
 
-    /** Returns empty for invalid text, and for an IP address with a port, which {@link #address} parses. */
+    /** Parses a target's name; empty if it is invalid. For an IP address with a port, use {@link #address}. */
     public static Optional<TargetName> of(String text) {
         return IpAddress.tryParse(text.replaceFirst(BRACKETED, "$1"))
                 .map(IpAddress::toString)
@@ -21,7 +21,7 @@ public record TargetName(String text) {
                 .map(TargetName::new);
     }
 
-    /** Parses an address with a port, or a bare address, which stands for all ports. */
+    /** Parses an IP address with an optional port. An address without a port matches all ports. */
     public static Endpoint address(String text) {
         try {
             return Endpoint.withoutPort(text.replaceFirst(BRACKETED, "$1"));

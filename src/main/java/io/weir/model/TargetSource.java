@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * SRV records or a file, from which a node discovers targets.
+ * A place where a node discovers targets: DNS SRV records or a file.
  *
- * <p>A {@link Group} stores a source as a {@link Destination.Named}, because a new kind of {@link Destination} would
- * break exhaustive switches in users' programs. The host field holds the source's {@link #text}. That text contains a
- * colon, so it cannot be mistaken for a host name.
+ * <p>In a {@link Group}, a source appears as a {@link Destination.Named} with a special host, such as {@code
+ * srv:_pg._tcp.example.com}. A separate subtype of {@link Destination} would break exhaustive switches in users'
+ * programs.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */
@@ -81,9 +81,9 @@ public record TargetSource(Kind kind, String location) {
     }
 
     /**
-     * Encodes this source as a destination, so that a {@link Group} can list the source like a single target.
+     * Wraps this source as a destination, so that it can be added to a {@link Group}.
      *
-     * @param refresh the interval between DNS lookups, both of SRV records and of the host names in the source
+     * @param refresh how often the source's SRV records and host names are resolved again
      */
     public Destination.Named destination(Duration refresh) {
         return new Destination.Named(text(), 0, refresh);

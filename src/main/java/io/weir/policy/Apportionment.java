@@ -33,7 +33,7 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // There are never more leftover units than nonzero remainders, so a zero weight never gets a unit.
+        // Distribute the units that were lost by rounding down. An entry with weight 0 never gets one.
         if (left > 0) {
             addLeftover(shares, remainders, left);
         }

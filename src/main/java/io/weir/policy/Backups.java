@@ -8,13 +8,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which backup targets of a group get traffic.
+ * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
+ * targets are available.
  *
- * <p>Targets are ranked: primary targets come first, then backups. If fewer than {@code minTargets} primaries are
- * available, the next rank gets traffic too. A rank with no available target is skipped.
- *
- * <p>With {@code :failback false}, a target that has failed and been replaced drops in rank. The full order is then:
- * primaries, backups, replaced primaries, replaced backups.
+ * <p>With {@code :failback false}, a target that has failed over stays idle after it recovers. Such targets are used
+ * only if no other backup is available. Among them, primary targets are preferred.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -33,9 +31,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * An unhealthy target still counts as available if only a peer reports the failure, or if its first check is
-         * pending. Such weak evidence must not activate a backup, because with {@code :failback false} the traffic
-         * would never switch back.
+         * Whether the target counts as available. A failure counts only once this node's own check has confirmed it.
+         * Otherwise a false alarm could move traffic to a backup, permanently so with {@code :failback false}.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -56,7 +53,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** If no target is available, a failing target can be activated, because it is better than none. */
+    /** Selects the targets that step in if too few primaries are available. Failing targets are the last resort. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

@@ -48,7 +48,7 @@ public record Candidate(
                 weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
     }
 
-    /** Returns a copy whose weight is split evenly among the given number of addresses of one host name. */
+    /** Returns a copy whose weight is divided by the number of addresses that the target's host name has. */
     public Candidate sharedAmong(int addresses) {
         return addresses == among
                 ? this
@@ -103,7 +103,6 @@ public record Candidate(
         return !exclusions.isEmpty() && exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether the target is an unused backup or has weight 0. Such a target has no traffic to redistribute. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

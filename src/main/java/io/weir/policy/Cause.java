@@ -29,7 +29,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** A target with a firm cause is never used, even as a last resort. */
+    /** Whether this cause excludes a target even when all other targets have failed. */
     boolean isFirm() {
         return firm;
     }

@@ -38,12 +38,12 @@ public sealed interface Circuit {
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
     /**
-     * How long the circuit stays half open after its trial connections have succeeded, in case the target still resets
-     * one of them. This allows 1 s for the RST to arrive, and 1 s to poll the counters.
+     * The delay between the success of the trial connections and the closing of the circuit. The delay catches a late
+     * RST from the target: 1 s for the RST to arrive, and 1 s to poll the counters.
      */
     long SETTLE_MS = 2000;
 
-    /** The minimum wait for the results of trial connections. It is twice the default handshake timeout. */
+    /** A half-open circuit waits at least this long for its trial connections: twice the default SYN timeout. */
     long SHORTEST_VERDICT_MS = 60_000;
 
     record Closed(ErrorWindow window) implements Circuit {}
@@ -52,11 +52,11 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal load: how many connections the sliding window held when the circuit opened
+     * @param usual the target's normal number of connections per sliding window, measured when the circuit opened
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** The target gets a few trial connections. {@code usual} is its normal load, as in {@link Open}. */
+    /** The target gets a few trial connections. {@code usual} is its normal connection count per sliding window. */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -138,7 +138,8 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // Open only on a new error. The error rate can also rise just because old successes leave the window.
+        // Open the circuit only if this sample has an error. The error rate alone is not enough, because it also rises
+        // when old successes expire from the window.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
@@ -168,7 +169,7 @@ public sealed interface Circuit {
         return since.isPresent() && now >= since.getAsLong() + delayMs;
     }
 
-    /** A half-open target's weight doubles at this interval. The minimum is the sampling interval of 1 s. */
+    /** Returns how often a target's weight doubles while its circuit is half-open: at most once per 1 s sample. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -91,10 +91,7 @@ public sealed interface Drain {
         record Undrain() implements Event {}
     }
 
-    /**
-     * Starts a drain. Even with no connections, the drain does not complete before the next connection count, because
-     * SYNs that are still in flight may open new connections.
-     */
+    /** Starts a drain. The drain never completes immediately, because SYNs in flight may still open connections. */
     static Drain start(Event.Start start, long now) {
         return new Draining(
                 new Course(now, start.timeout(), start.connections(), start.connections(), start.uncounted()));
@@ -112,8 +109,8 @@ public sealed interface Drain {
     }
 
     /**
-     * Whether this drain keeps a failed target out of service because of {@code :failback false}. Such a drain starts
-     * automatically and never times out.
+     * Whether Weir started this drain itself after the target failed, to enforce {@code :failback false}. Such a drain
+     * never times out.
      */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
@@ -145,7 +142,7 @@ public sealed interface Drain {
         return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }
 
-    /** Adds a peer's first report of its connections to the drain's initial count. */
+    /** Adds a peer's connections to the drain's initial count. Called when the peer first reports its connections. */
     default Drain joined(long connections) {
         return withCourse(course().joined(connections));
     }

@@ -4,11 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. A timestamp
- * from a peer advances it too.
- *
- * <p>A timestamp far in the future comes from a wrong clock. It does not advance this clock, so the wrong time cannot
- * spread. A value with such a timestamp can still be overwritten: {@link #after} returns an even later timestamp.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). The clock follows the wall clock and the peers' timestamps,
+ * and never goes back. It ignores timestamps far in the future, so that one peer's wrong time cannot spread.
  *
  * @param time the last time that was sent or received
  */
@@ -21,7 +18,7 @@ public record HybridClock(HybridTime time) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
 
-    /** Advances the clock, so that {@link #time} is later than every earlier timestamp. */
+    /** Returns the clock advanced to the wall time, or by one logical tick if the wall time is not ahead. */
     public HybridClock ticked(long wall) {
         return wall > time.millis()
                 ? new HybridClock(new HybridTime(Math.min(wall, HybridTime.LATEST), 0, time.node()))
@@ -44,7 +41,7 @@ public record HybridClock(HybridTime time) {
                 .orElse(time);
     }
 
-    /** If true, either the peer's clock or the local clock is wrong. */
+    /** Whether a peer's timestamp is so far in the future that the peer's clock or the local clock must be wrong. */
     public static boolean isAhead(HybridTime other, long wall) {
         return other.millis() - TOLERATED_MS > wall;
     }

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 public record Imbalance(List<Load> loads, int absent) {
 
-    /** The tolerated imbalance. Hashing alone causes a few percent, which does not justify resetting connections. */
+    /** A rebalance tolerates this much imbalance, because hashing alone makes loads differ by a few percent. */
     public static final int TOLERANCE_PERCENT = 5;
 
     /**
@@ -31,8 +31,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Sort the busiest targets first, so that they get the larger share if the connections do not divide evenly.
-        // Two equal targets with 7 and 2 connections then get 5 and 4, which needs 2 resets instead of 3.
+        // Sort the busiest targets first, so that their shares are rounded up and fewer connections must be reset.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -61,7 +60,7 @@ public record Imbalance(List<Load> loads, int absent) {
         return surplus;
     }
 
-    /** Whether every target is within {@code percent} percent of its share, or within one connection. */
+    /** Whether each target's connection count differs from its fair share by at most {@code percent} % or by 1. */
     public boolean isWithin(int percent) {
         int[] shares = shares();
         return IntStream.range(0, shares.length)
@@ -70,11 +69,11 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns temporary weights for a rebalance. A target that already has its share of the connections gets weight 0.
-     * Any other target's weight is the number of connections that it lacks.
+     * Returns temporary weights that send new connections to underloaded targets. An underloaded target's weight is the
+     * number of connections that it lacks. All other targets get weight 0.
      *
-     * @param isLeastConnections whether the proxy uses least connections. If so, a target that lacks connections keeps
-     *     its normal weight. That algorithm already prefers the emptiest target, so a higher weight would overfill it
+     * @param isLeastConnections whether the proxy uses the least-connections algorithm. If so, underloaded targets keep
+     *     their normal weights, because that algorithm already prefers them
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
@@ -92,11 +91,9 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns the number of lookup table slots for each target during a rebalance.
-     *
-     * <p>Even a target with weight 0 gets one slot, because the data path treats a target without slots as out of
-     * service. Such a target would lose its UDP flows and pending handshakes. It also could not take retries, or
-     * connections for which the other targets have no room.
+     * Returns the number of lookup table slots for each target during a rebalance. Every target gets at least one slot.
+     * Otherwise the data path would treat the target as out of service. The target would lose its UDP flows and pending
+     * handshakes, and get no retries or overflow connections.
      *
      * @param steering the temporary weights that {@link #steering} returns; not all 0
      */

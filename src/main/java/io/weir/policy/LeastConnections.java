@@ -8,13 +8,10 @@ import java.util.TreeMap;
  * Adjusts weights so that targets with fewer connections get more new ones. This class remains only for API
  * compatibility: nodes now do least-connections balancing in the data path.
  *
- * <p>Each target's weight is multiplied by a factor, called its level. The level of a busy target falls, and the level
- * of an idle target rises.
+ * <p>The balance is not exact. If one target's connections last k times as long as another's, it ends up with ∛k times
+ * as many.
  *
- * <p>The levels settle for any connection lifetime, but the balance is not exact. Suppose that connections to target A
- * last k times as long as connections to target B. Then A ends up with ∛k times as many connections as B.
- *
- * @param levels the targets' levels at the last update
+ * @param levels the factor by which each target's weight is multiplied
  */
 public record LeastConnections(Map<Endpoint, Double> levels) {
 
@@ -26,7 +23,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */
     private static final double FURTHEST = Math.log(4);
 
-    /** Changes below two percent are skipped, because each change rebuilds the Maglev table. */
+    /** Weight changes below two percent are skipped, because each change rebuilds the Maglev table. */
     private static final double SMALLEST_CHANGE = Math.log(1.02);
 
     public record Load(double weight, long connections) {}

@@ -26,7 +26,7 @@ public final class Maglev {
 
     private Maglev() {}
 
-    /** Returns each target's address and port as its hash key. Changing a port therefore changes the table. */
+    /** Returns each target's hash key for the Maglev table, as address:port. */
     public static String[] names(List<Endpoint> targets) {
         return targets.stream().map(Endpoint::toString).toArray(String[]::new);
     }
@@ -89,9 +89,8 @@ public final class Maglev {
         private final long[] taken;
 
         /**
-         * Lists the free slots once the table is nearly full. From then on, {@link #nearestFree} replaces probing. With
-         * n free slots, probing takes about size / n steps and {@code nearestFree} takes n, so the best length grows
-         * with the square root of the size. The length does not affect the resulting table.
+         * The last few free slots of a nearly full table. Searching this list is faster than probing the table. The
+         * list's length affects only speed, and the best length grows with the square root of the table size.
          */
         private final int[] last;
 
@@ -112,9 +111,8 @@ public final class Maglev {
 
         int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // A target should take quota / rounds slots per round, which is usually a fraction. For example, 10 slots
-            // in 4 rounds are taken as 2, 3, 2, 3. "carried" keeps the remainder for the next round. The inner loop
-            // divides by repeated subtraction, because a division is slow.
+            // Each target takes quota / rounds slots per round, and carries the remainder into the next round. For
+            // example, 10 slots in 4 rounds are taken as 2, 3, 2, 3. The loop subtracts, because division is slow.
             int[] carried = new int[quotas.length];
             int left = size;
             for (int round = 0; round < rounds; round++) {
@@ -137,7 +135,7 @@ public final class Maglev {
             long[] bits = taken;
             int back = skip[place] - size;
             while ((bits[slot >> 6] >>> slot & 1) != 0) {
-                // slot = (slot + skip) % size, without a branch, which would be mispredicted half of the time.
+                // Compute (slot + skip) % size without a branch. The CPU would often mispredict a branch here.
                 slot += back;
                 slot += slot >> 31 & size;
             }
@@ -148,9 +146,8 @@ public final class Maglev {
         }
 
         /**
-         * Finds the same slot as {@link #nextFree}, but without probing through a nearly full table. Probing would
-         * reach a slot after {@code (slot - next) / skip} steps, modulo the prime size. The free slot with the fewest
-         * steps wins.
+         * A faster {@link #nextFree} for a nearly full table. For each free slot, computes how many probes would reach
+         * it: {@code (slot - next) / skip}, modulo the table size. Returns the slot that needs the fewest probes.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {
@@ -181,16 +178,13 @@ public final class Maglev {
             }
         }
 
-        /**
-         * Returns the multiplicative inverse of a number n modulo a prime p. From {@code p = (p / n) * n + p % n}
-         * follows {@code inverse(n) = -(p / n) * inverse(p % n)}, modulo p.
-         */
+        /** Returns the multiplicative inverse of {@code number} modulo {@code prime}, by Euclidean division. */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;
         }
     }
 
-    /** FNV-1a alone spreads short texts badly. */
+    /** The hash is mixed once more, because FNV-1a alone distributes short strings poorly. */
     static long hash(String text) {
         return mix(Fnv1a.hash(text));
     }

@@ -14,9 +14,8 @@ import java.util.stream.Stream;
 /** Builds the round-robin table, in which each target has evenly spaced slots in proportion to its weight. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. Each table comes with a list of its targets, which needs 2 entries
-     * per target: the index and the weight. The list has room for only 1 entry per 16 table slots (see
-     * {@code bpf/select/members.h}). So each target needs 2 * 16 = 32 slots.
+     * The minimum number of table slots per target. A smaller table would have too little room for its list of targets.
+     * That list gets 1 entry per 16 slots, and each target needs 2 entries (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -25,8 +24,8 @@ public final class RoundRobinTable {
     private RoundRobinTable() {}
 
     /**
-     * Returns the possible table sizes, best first. The best size is a multiple of the length of one round-robin cycle,
-     * so that no target is skipped or repeated where the table wraps around.
+     * Returns the possible table sizes, best first. The best size holds a whole number of round-robin cycles, so that
+     * no target is skipped or repeated when the table wraps around.
      *
      * @param usual the sizes that {@link TableSize} allows for the group
      */
@@ -68,9 +67,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Staggers the turns of targets with equal weights, so that they alternate evenly. Returns the delay of each
-     * target's first turn, as a fraction of the interval between its turns. For example, two targets of equal weight
-     * get 0.25 and 0.75.
+     * Returns the offset of each target's first slot, as a fraction of the distance between its slots. Targets with
+     * equal weights get different offsets so that they alternate: two such targets get 0.25 and 0.75.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

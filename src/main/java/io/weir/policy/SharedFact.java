@@ -25,7 +25,6 @@ public sealed interface SharedFact {
     /** The time at which this state last changed. */
     HybridTime at();
 
-    /** The node that made the latest change. */
     default NodeId node() {
         return at().node();
     }
@@ -33,9 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false for a provisional "healthy" result. A node sends one, for example, when it stops checking a
-     *     target that it had reported as unhealthy. If another node's check of the target is failing, that node
-     *     responds by sending its "unhealthy" result again.
+     * @param upheld false if a "healthy" result is only provisional, for example because the sender stopped checking
+     *     the target. Any node whose own check is failing then sends "unhealthy" again.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -131,7 +129,7 @@ public sealed interface SharedFact {
         }
     }
 
-    /** An operator's health override; {@code healthy} is empty once it is released. In a merge, the later one wins. */
+    /** An operator's override of a target's health. An empty {@code healthy} clears it. The newest override wins. */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
         private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)

@@ -4,11 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. The largest size is
- * 655,373, as in the Maglev paper.
- *
- * <p>Changing the size maps nearly every hash to a different slot. So the sizes are far apart, and a growing group
- * rarely needs the next one.
+ * Chooses the number of slots of a Maglev table: a prime of at most 655,373, as in the Maglev paper. The available
+ * sizes are far apart to make resizing rare, because a resize maps nearly every hash to a different slot.
  */
 public final class TableSize {
 
@@ -20,7 +17,7 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Above this many targets, the table size is capped, because the largest table takes 30 ms to fill. */
+    /** Groups with more targets than this cannot use the largest Maglev table, which takes 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

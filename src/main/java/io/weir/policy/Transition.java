@@ -4,7 +4,7 @@ package io.weir.policy;
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {
-        /** The machine stayed in the same state. Counters in that state, such as a failure count, may have changed. */
+        /** The state machine made no transition, but its counters may have changed. */
         STAYED,
         CHANGED,
         /** The event is not possible in this state, and had no effect. */

@@ -13,12 +13,12 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** The minimum fraction of the target's weight. With less, the target might get no slot in the Maglev table. */
+    /** A half-open circuit allows at least this fraction of the target's weight, so the target gets a Maglev slot. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
-    /** Starts a trial of {@code wanted} connections. {@code usual} is the normal load, as in {@link Circuit.Open}. */
+    /** Starts a trial of {@code wanted} connections. The target normally gets {@code usual} per sliding window. */
     static Trial start(long usual, int wanted, long now) {
         double share = (double) wanted / Math.max(1, usual);
         double first = Math.clamp(share, SMALLEST_SHARE, LARGEST_FIRST_SHARE);

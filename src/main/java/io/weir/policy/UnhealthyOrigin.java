@@ -13,15 +13,15 @@ public enum UnhealthyOrigin {
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
-    /** The target's first check has no result yet. */
+    /** The target's first health check has not finished yet. */
     UNCHECKED;
 
     /**
-     * Puts targets that are only presumed unhealthy back into service, if their group has no healthy target.
+     * If a group has no healthy target, re-enables the targets whose failure this node has not confirmed.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets are never used. An unchecked target may
-     *     be the wrong kind of server, such as a database replica instead of the primary
+     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, a target stays excluded until its first check has finished.
+     *     The target might be the wrong server, such as a database replica
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

@@ -64,7 +64,7 @@ public final class Weights {
             }
         }
 
-        /** No target is healthy, so all keep their weights as a last resort. {@code own} is why this target failed. */
+        /** All targets have failed, so the configured weights apply. {@code own} is the cause for this target. */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {
@@ -72,7 +72,10 @@ public final class Weights {
             }
         }
 
-        /** A half-open circuit allows the fraction {@code share} of the weight, or 0 while trial connections run. */
+        /**
+         * The circuit is half-open, so the target's weight is multiplied by {@code share}. The share is 0 once enough
+         * trial connections have started.
+         */
         record HalfOpen(double share) implements Reason {
             @Override
             public String text() {
@@ -128,7 +131,7 @@ public final class Weights {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
-        // DoubleSummaryStatistics rounds differently from "+". All Weir versions must compute the same weights.
+        // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
@@ -154,11 +157,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}, or nearly so.
-     *
-     * <p>An exact sum can make equal weights look very different: {@code [1 0 1]} scaled to 3 would be {@code [2 0 1]}.
-     * So if {@code whole} is below 100 and there are at most 8 targets, each weight is rounded separately. The example
-     * then gives {@code [2 0 2]}, although that adds up to 4.
+     * Scales the weights so that they add up to about {@code whole}. If {@code whole} and the group are small, each
+     * weight is rounded separately, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives
+     * {@code [2 2]}, not {@code [2 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -187,12 +188,10 @@ public final class Weights {
         return rejects ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
     }
 
-    /**
-     * Keeps integer shares unchanged, so that a healthy group has exactly its configured weights. Fractional shares are
-     * scaled up before rounding, to preserve precision.
-     */
+    /** Converts the weights to integers. If any is fractional, all are first scaled up to preserve precision. */
     private static int[] parts(double[] exact) {
-        DoubleSummaryStatistics all = new DoubleSummaryStatistics(); // a plain sum would round differently
+        // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
+        DoubleSummaryStatistics all = new DoubleSummaryStatistics();
         boolean areIntegers = true;
         for (double share : exact) {
             all.accept(share);
@@ -219,7 +218,7 @@ public final class Weights {
         };
     }
 
-    /** Explains a healthy target's weight, which least connections or other targets' failures may have changed. */
+    /** Returns the explanation that is shown for the weight of each healthy target in the group. */
     private static Reason healthyReason(List<Candidate> candidates) {
         Set<Cause> causes = EnumSet.noneOf(Cause.class);
         for (Candidate candidate : candidates) {

@@ -16,7 +16,7 @@ interface Check {
     /** @throws IOException if the target does not answer, or answers incorrectly */
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;
 
-    /** @param commands supplies the programs that the setting {@code :commands} defines, by name */
+    /** @param commands supplies the {@code :commands} setting, which maps names to command lines */
     static Check of(HealthCheck.Type type, Supplier<Map<String, List<String>>> commands, ProcessReaper reaper) {
         return switch (type) {
             case NONE -> (_, _) -> new CheckResult.Passed(Duration.ZERO, "not checked");

@@ -102,12 +102,11 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK, but does not complete the handshake. MySQL and MariaDB would count a completed
-     * handshake as a failed login. Turning TCP_QUICKACK off makes the kernel delay the final ACK by 200 ms. The socket
-     * is closed during that delay, so the target gets an RST instead of the ACK.
+     * Waits for the target's SYN-ACK, and answers with an RST instead of an ACK. MySQL and MariaDB would count a
+     * completed handshake as a failed login.
      *
-     * <p>On an overloaded host, the ACK can leave before the socket is closed. The target's application then sees a
-     * reset connection.
+     * <p>Turning TCP_QUICKACK off delays the ACK by 200 ms, which leaves time to close the socket. An overloaded host
+     * may close too late, and the target's application then sees a reset connection.
      */
     void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
@@ -221,7 +220,7 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** Builds a PROXY header with this connection's addresses, because a server may reject a header without them. */
+    /** Builds a PROXY protocol header. It includes the socket's real addresses, because some servers require them. */
     private byte[] proxyHeader(ProxyProtocol version) {
         IpAddress from = IpAddress.of(socket.getLocalAddress());
         IpAddress to = IpAddress.of(socket.getInetAddress());

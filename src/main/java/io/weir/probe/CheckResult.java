@@ -2,12 +2,11 @@ package io.weir.probe;
 
 import java.time.Duration;
 
-/** The result of one health check. */
 public sealed interface CheckResult {
 
     String message();
 
-    /** {@code latency} is the time from the first packet until the connection or the HTTP header was complete. */
+    /** {@code latency} is the time that the check took to connect or, for HTTP, to receive the response header. */
     record Passed(Duration latency, String message) implements CheckResult {}
 
     /** {@code latency} is the time until the failure was detected. */

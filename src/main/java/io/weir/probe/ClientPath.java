@@ -17,7 +17,6 @@ record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, Strin
 
     record Detour(Listen listen, DirectReturn directReturn) {
 
-        /** The error message for a target that answers at its own address, but not at the VIP. */
         String missingVipText() {
             return "it answers at its own address, but not at the VIP "
                     + listen.address().orElseThrow() + ": it lacks that address"

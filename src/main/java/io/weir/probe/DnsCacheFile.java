@@ -35,7 +35,7 @@ final class DnsCacheFile {
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
-            // Invalid UTF-8 does not make read() fail. The loop below skips the affected line and keeps the others.
+            // read() tolerates invalid UTF-8, so one damaged line does not make the whole file unreadable.
             String text = file.read().orElse("");
             int damaged = 0;
             for (String line : (Iterable<String>) text.lines()::iterator) {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * accepts any reply, even REFUSED.
  */
 record DnsCheck() implements Check {
-    /** The query header after the id: recursion desired, one question. */
+    /** A DNS query header without its leading id. It requests recursion and announces one question. */
     private static final String RECURSIVE_QUERY = "\1\0\0\1\0\0\0\0\0\0";
 
     private static final int TYPE_A = 1;

@@ -44,7 +44,7 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 import org.xbill.DNS.lookup.ServerFailedException;
 
 /**
- * Resolves names using the hosts file and {@code resolv.conf}, whose changes apply to the next lookup. The JDK's
+ * Resolves names using the hosts file and {@code resolv.conf}, and rereads those files when they change. The JDK's
  * resolver is not used, because it caches answers and has no timeout.
  */
 public final class DnsResolver implements NameResolver {
@@ -84,7 +84,7 @@ public final class DnsResolver implements NameResolver {
             Result nothing = Result.nothing("'" + host + "' is not a valid host name");
             return CompletableFuture.completedFuture(new Answer(nothing, nothing));
         }
-        // As in the C library, a match in the hosts file prevents DNS queries for both address families.
+        // If the hosts file lists the name, skip DNS for both IPv4 and IPv6, as the C library does.
         List<IpAddress> listed = hosts.addresses(host);
         if (!listed.isEmpty()) {
             String error = "the hosts file has no such address";
@@ -130,7 +130,7 @@ public final class DnsResolver implements NameResolver {
                 .build();
     }
 
-    /** SimpleResolver repeats a query over TCP by itself if the answer is truncated. */
+    /** Creates a resolver for one DNS server. The resolver retries over TCP if an answer is truncated. */
     private static Resolver server(InetSocketAddress address) {
         SimpleResolver server = new SimpleResolver(address);
         server.setTimeout(SERVER_TIMEOUT);
@@ -148,7 +148,7 @@ public final class DnsResolver implements NameResolver {
     }
 
     private static CompletableFuture<ServiceAnswer> services(String name, ResolverConfig config, boolean byTcp) {
-        // LookupSession returns only the answer section. Keep the response for its flags and additional section.
+        // Capture the full DNS response, because LookupSession discards its flags and additional section.
         AtomicReference<Message> last = new AtomicReference<>(new Message());
         ExtendedResolver servers = new ExtendedResolver(servers(config)) {
             @Override

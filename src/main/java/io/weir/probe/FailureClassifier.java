@@ -40,8 +40,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Detects that this host has no route or link to the destination. The check's own error does not show this, because
-     * a local link without carrier causes the same timeout as a dead target.
+     * Changes a check's error to NETWORK_UNREACHABLE if this host has no route or link to the destination. Otherwise a
+     * local link without carrier would look like a dead target, because both cause a timeout.
      */
     static CheckResult withRoutingError(CheckResult.Failed failed, InetSocketAddress destination) {
         if (failed.error() == CheckError.CONNECTION_REFUSED) {

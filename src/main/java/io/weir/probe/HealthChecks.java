@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /** The timeout for the second attempt that {@link #explain} makes after a failed check. */
+    /** The timeout for connecting to a target's own address after its check through the VIP has failed. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;
@@ -72,7 +72,10 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /** In direct server return, checks go to the VIP. A target that answers only at its own IP may lack the VIP. */
+    /**
+     * Improves the error message of a failed check in direct server return. If the target answers at its own address,
+     * the new message says that the VIP is missing on the target.
+     */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();
         if (detour.isPresent()

@@ -38,7 +38,7 @@ public final class HealthProber implements AutoCloseable {
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
     public interface Sink {
 
-        /** Called after every check, even one that could not run, and before any resulting {@link #changed}. */
+        /** Called after every check attempt. If the target's status changes, {@link #changed} is called afterwards. */
         void result(ProxyTarget target, CheckResult result);
 
         /** Called when a target gets its first status, and whenever its status changes. */
@@ -92,13 +92,13 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether {@link #checkAnew} was called during the running check. If so, a passing result is discarded. */
+        /** Whether the target's status was reset during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Whether a check has failed since the target was last healthy. Local link or route faults do not count. */
+        /** Whether the target itself, not this host's network, has failed a check since the target was last healthy. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -113,7 +113,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Replace even an equal probe, so that the previous Proxy object can be garbage collected.
+            // Always store the new probe, because the old one would keep an outdated Proxy object in memory.
             probe = other;
         }
     }
@@ -124,12 +124,10 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Sets the targets to check. A target that is already being checked keeps its status. It also keeps its schedule,
-     * unless its interval has changed.
+     * Sets the targets to check. Existing targets keep their status, and their schedule if the interval is unchanged.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns the initial status of a new target, for example its status before a restart. If that status
-     *     is healthy or unhealthy, the usual thresholds apply to changing it
+     * @param known returns the initial status of a new target, for example its status before a restart
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -258,7 +256,7 @@ public final class HealthProber implements AutoCloseable {
         runner.done(target);
         boolean isOutdated = result instanceof CheckResult.Passed ? entry.isOutdated : entry.hasRouteChanged;
         if (isOutdated || !entry.probe.equals(probe)) {
-            runner.beginNow(target); // the result is outdated, so check again
+            runner.beginNow(target);
         } else {
             entry.last = Optional.of(result);
             record(entry, result);
@@ -271,9 +269,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // A target may be unhealthy just because this host's link was down. In that case, one passed check
-                // makes it healthy again, as at startup. Waiting for the healthy threshold would take too long:
-                // keepalived may move the VIPs to this host within seconds after the link is back.
+                // If the target failed only because this host's link was down, one passed check makes it healthy.
+                // Recovery must be fast, because keepalived may move the VIPs here seconds after the link is back.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Reads the hosts file as the C library does (hosts(5)). A change to the file takes effect at the next lookup. */
 final class HostsFile {
 
-    /** A more recently changed file is not cached, because a second change might leave its timestamp the same. */
+    /** The hosts file is cached only once it is this old, because two quick edits can get the same timestamp. */
     private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;
@@ -66,7 +66,7 @@ final class HostsFile {
                     .flatMap(words -> IpAddress.tryParse(words[0].split("%", 2)[0]).stream())
                     .toList();
         } catch (IOException | UncheckedIOException unreadable) {
-            return List.of(); // treat an unreadable file like a missing file
+            return List.of();
         }
     }
 

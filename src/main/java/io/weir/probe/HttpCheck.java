@@ -45,7 +45,7 @@ record HttpCheck() implements Check {
         return result;
     }
 
-    /** A configured header replaces the default header of the same name. */
+    /** Builds the HTTP request. A configured header replaces the default header of the same name. */
     private static String request(Probe probe) {
         CheckOptions options = probe.check().options();
         Map<String, String> headers = new LinkedHashMap<>();

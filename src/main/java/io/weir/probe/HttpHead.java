@@ -56,7 +56,6 @@ final class HttpHead {
         return status;
     }
 
-    /** The body, with any chunked encoding removed. */
     InputStream body() {
         InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, position, length - position), in);
         return isChunked ? new Chunks(body) : body;

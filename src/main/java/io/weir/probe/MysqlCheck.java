@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The check {@code :type :mysql}, for MySQL and MariaDB. It always attempts a login, because the server blocks a host
- * that often disconnects without one (max_connect_errors). Without a {@code :user}, "access denied" counts as a pass.
+ * The check {@code :type :mysql}, for MySQL and MariaDB. It always attempts a login, because the server blocks hosts
+ * that often disconnect without logging in (max_connect_errors). If no {@code :user} is configured, the check passes
+ * even if access is denied.
  */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
@@ -34,14 +35,13 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest packet sequence number accepted during a login, which may try several authentication methods. */
+    /** Limits the number of packets in a MySQL login, while leaving room for several authentication methods. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
-     * Error codes that concern the account, not the server's health. For an unknown user, the server picks a random
-     * authentication method, so any of these can occur: access denied (1045, 1698), a method that is unsupported or not
-     * loaded (1251, 1275, 1524), an expired password (1820, 1862), TLS required (3159), and a locked account (3118,
-     * 3955, 4150, 4151).
+     * The MySQL error codes with which a healthy server refuses a login. They mean: access denied (1045, 1698),
+     * unavailable authentication method (1251, 1275, 1524), expired password (1820, 1862), TLS required (3159), and
+     * locked account (3118, 3955, 4150, 4151). An unknown user can get any of them.
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)

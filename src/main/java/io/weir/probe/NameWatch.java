@@ -49,7 +49,7 @@ public final class NameWatch implements AutoCloseable {
     private boolean unsaved;
     private AddressRoom room = AddressRoom.UNLIMITED;
 
-    /** The estimated heap use of all names' addresses, in bytes. {@link #room} sets the limit. */
+    /** The estimated heap use of all resolved addresses, in bytes. */
     private long heapUsed;
 
     /** @param sink gets the status after every lookup. It is called under a lock, in order, and must not block */
@@ -101,7 +101,10 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** An address that is no longer in use counts as a quarter, because it has no health checks or metrics. */
+    /**
+     * Estimates the heap use of a name's addresses. An address that is no longer in use costs a quarter as much as an
+     * active one, because it has no health checks or metrics.
+     */
     private long heapUse(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -124,9 +127,9 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Sets additional names to store in the cache file. The caller resolves these names; this class does not.
+     * Stores host names that the caller has resolved itself in the cache file.
      *
-     * @param names the current addresses by name; a name with an empty list keeps the addresses from the file
+     * @param names maps each name to its current addresses. For an empty list, the cached addresses are kept
      */
     public void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
@@ -208,7 +211,10 @@ public final class NameWatch implements AutoCloseable {
         return entry.status;
     }
 
-    /** If the lookup failed for only one address family, that family keeps its old addresses. */
+    /**
+     * Applies a DNS answer to a name's status. If only the IPv4 or only the IPv6 lookup failed, that family keeps its
+     * old addresses.
+     */
     private NameStatus after(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         if (answer.addresses().isEmpty()) {
@@ -278,7 +284,7 @@ public final class NameWatch implements AutoCloseable {
         return Optional.of(names);
     }
 
-    /** Stops the lookups and their reports. Waits until the cache file is written. */
+    /** Stops resolving names, and waits until the cache file is written. */
     @Override
     public void close() {
         runner.close();

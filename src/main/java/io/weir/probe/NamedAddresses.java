@@ -12,8 +12,8 @@ import java.util.TreeSet;
 
 /**
  * The IPv4 or IPv6 addresses that a host name has recently resolved to. Some DNS servers return only a subset in each
- * answer, so an address stays in use until it is missing from two consecutive answers. It is then remembered as a
- * former address. An answer that contains none of the addresses in use replaces all of them at once.
+ * answer, so an address stays in use until it is missing from two consecutive answers. But if an answer has entirely
+ * different addresses, they replace the old ones at once.
  *
  * @param missed for each address, the number of consecutive answers that lacked it
  * @param used the addresses in use, sorted

@@ -60,7 +60,7 @@ record PostgresCheck() implements Check {
         return result;
     }
 
-    /** Returns the type and body of the next message that has one of these types. Skips all others, even warnings. */
+    /** Skips messages until one has a type listed in {@code types}, and returns that message's type and body. */
     private static String receive(SendExpect dialogue, String types) throws IOException {
         while (true) {
             MatchResult header = dialogue.expect(HEADER);

@@ -42,11 +42,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy that reaches the target as the proxy's clients do: with a PROXY protocol header if the proxy sends
-     * one, and through the VIP in direct server return.
-     *
-     * <p>A check on a port that the proxy does not forward to probably tests a different service. Such a check still
-     * makes a plain connection to the target's address.
+     * Returns a copy that connects as the proxy's clients do, using the proxy's PROXY protocol and direct server return
+     * settings. These settings are ignored if the check has a separate port, which probably belongs to another service.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
@@ -108,7 +105,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                 .orElse(target);
     }
 
-    /** The default Host header omits the zone of an IPv6 address (RFC 6874). */
+    /** Returns the check's HTTP Host header. An IPv6 address is sent without its zone (RFC 6874). */
     String hostHeader() {
         int usual = check.type() == Type.HTTPS ? 443 : 80;
         return check.host()

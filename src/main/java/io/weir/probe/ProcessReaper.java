@@ -13,16 +13,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that a health check's external program leaves behind. Each program runs in its own session. Its
- * children stay in that session even if they create a process group, as timeout(1) does.
+ * Kills the child processes that a health check's external program leaves behind. Children are found by session ID,
+ * because programs such as timeout(1) change their process group.
  *
- * <p>A child that becomes a daemon leaves the session, so it is recognized by an environment variable that it
- * inherited. Daemons are killed only if the check's program had to be killed too. Otherwise they keep running, because
- * programs such as sendmail and ssh start daemons on purpose.
+ * <p>Daemons normally keep running, because programs such as ssh start them on purpose. If Weir has to kill the
+ * program, Weir kills its daemons too. Daemons are found by an environment variable that they inherit.
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** The delay before a cleanup. The delay lets one scan of /proc cover all programs that end in the meantime. */
+    /** The delay before leftover child processes are killed, so that one scan of /proc can serve several checks. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

@@ -24,7 +24,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The offset between successive tasks, as a fraction of the interval. It spreads any number of tasks evenly. */
+    /** Successive tasks are staggered by this fraction of their interval. The golden ratio spreads them evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -96,7 +96,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run, and skips missed runs. Also skips a run that jitter could move into the past. */
+    /** Schedules a task's next run, skipping intervals until the run is in the future even with negative jitter. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.dueWithoutJitter, entry.interval) + 1);

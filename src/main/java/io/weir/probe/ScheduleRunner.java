@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a thread that starts each task of a {@link Schedule} when it is due. The runner's lock also guards the state of
- * the class that uses the runner. Tests do not call {@link #start}; they advance the clock and call {@link #runOnce}.
+ * Runs a thread that starts each task of a {@link Schedule} when it is due. Callers also use the runner's lock to guard
+ * their own state.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 
@@ -26,7 +26,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
 
     /**
      * @param clock the time in nanoseconds
-     * @param begin starts a task. It is called under the lock, must not block, and must lead to {@link #done}
+     * @param begin starts a task under the lock, without blocking. The task must call {@link #done} when it ends
      */
     ScheduleRunner(String name, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
         this.name = name;

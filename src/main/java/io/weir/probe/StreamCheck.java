@@ -22,7 +22,7 @@ record StreamCheck() implements Check {
         return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
     }
 
-    /** Completes the TCP handshake only if a PROXY header must be sent. */
+    /** Checks only that the target accepts connections. The handshake is aborted unless a PROXY header is needed. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.clientPath().header().isEmpty()) {
             connection.halfOpen();

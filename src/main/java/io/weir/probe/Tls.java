@@ -16,7 +16,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** TLS for health checks. Only with {@code :verify-tls} are certificates verified against the JDK's trust store. */
+/** TLS for health checks. If {@code :verify-tls} is set, certificates are verified against the JDK's trust store. */
 final class Tls {
 
     private final Supplier<SSLContext> verifying;
@@ -68,7 +68,7 @@ final class Tls {
         return secured;
     }
 
-    /** Returns the SNI name. RFC 6066 allows neither an IP address nor, unlike DNS, a name with an underscore. */
+    /** Returns the SNI name to send. The list is empty for an IP address or a name with an underscore (RFC 6066). */
     private static List<SNIServerName> serverNames(String peer) {
         boolean isName = !peer.contains(":") && !peer.matches("(.*\\.)?[0-9]+");
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The check {@code :type :udp}. If no response is expected, only an ICMP error shows that no server listens. */
+/** The check {@code :type :udp}. Unless it expects a response, the check passes if no ICMP error arrives. */
 record UdpCheck() implements Check {
     private static final Pattern ANYTHING = Pattern.compile("(?s).");
 

@@ -33,7 +33,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCH_LINES = 256;
 
-    /** A buffered line takes up to 400 bytes, and all lines together may use 1/16 of the heap. */
+    /** The maximum number of buffered log lines. At up to 400 bytes each, they use at most 1/16 of the heap. */
     static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -82,7 +82,7 @@ final class AccessLogWriter implements AutoCloseable {
         return writer;
     }
 
-    /** The writer checks at least every {@code pollInterval} whether the log file was rotated. */
+    /** @param pollInterval the longest time between two checks for an external log rotation */
     AccessLogWriter(
             Subscription<Sourced<Closed>> ended,
             RotatingFile file,
@@ -111,7 +111,7 @@ final class AccessLogWriter implements AutoCloseable {
         return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(cause -> file.path() + ": " + cause));
     }
 
-    /** Status requests also call this, because an unresponsive disk may block the writer's thread. */
+    /** Whether log lines were dropped in the last minute. This works even while the disk blocks the writer thread. */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = ended.lost();
         if (lost != lostBefore) {
@@ -132,7 +132,7 @@ final class AccessLogWriter implements AutoCloseable {
 
     private void write() {
         try {
-            file.open(); // reports an error even before there is a line to write
+            file.open(); // open the file now, so that an error is reported before the first line is logged
         } catch (IOException failed) {
             recordFailure(failed);
         }
@@ -238,9 +238,9 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * @param lines the number of lines lost since the process started. Changing the log settings does not reset it
-     * @param reason why lines are being lost now, with the file's path and what to do. Present while the file cannot be
-     *     written, and for a minute after the buffer overflowed.
+     * @param lines the total number of access log lines lost since the process started
+     * @param reason an error message for the operator. It is present while the file cannot be written, and for a minute
+     *     after a buffer overflow
      */
     public record AccessLogLoss(long lines, Optional<String> reason) {
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The records that queries of the flow table return. */
+/** The result types of flow table queries. */
 public final class Connections {
 
     private Connections() {}
@@ -22,7 +22,7 @@ public final class Connections {
             connections = AnnotatedList.copyOf(connections);
         }
 
-        /** @param sources the translated source of each connection, in the same order */
+        /** @param sources each connection's source address after NAT, in the order of {@code connections} */
         public static Page of(
                 List<Entry> connections, List<Optional<TranslatedSource>> sources, Optional<Cursor> next) {
             return new Page(AnnotatedList.of(connections, List.copyOf(sources), List.of()), next);

@@ -46,9 +46,8 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
 
     @Override
     public int compareTo(Cursor other) {
-        // Sorting calls this method about 20 times per connection, so it must be fast. The client's address and port
-        // almost always decide the order. They are compared without a helper method, because the JVM's C1 compiler
-        // would not inline the helper.
+        // The client's address and port almost always decide the order, so compare them inline. This speeds up sorting,
+        // because the JVM's C1 compiler would not inline a helper method.
         IpAddress address = client.address();
         IpAddress otherAddress = other.client.address();
         if (address.high() == otherAddress.high() && address.family() == otherAddress.family()) {

@@ -40,27 +40,27 @@ public interface DataPathCounts {
 
     record Table(long entries, long capacity) {}
 
-    /** Returns the traffic of the targets with the given indices, keyed by index. */
+    /** Maps each of the given target indices to that target's traffic. */
     Map<Integer, Traffic> targets(Set<Integer> indices);
 
-    /** Returns the given targets' traffic for each proxy. Pairs of proxy and target without traffic are omitted. */
+    /** Returns the traffic of the given targets, split by proxy. Entries without traffic are omitted. */
     default Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         return Map.of();
     }
 
-    /** The connection counts by proxy and target. Pairs that never had a connection are omitted. */
+    /** Returns the connection counts for each pair of proxy and target that has ever had a connection. */
     Map<Place, Connections> connections();
 
     /** The packet count for each verdict and reason, including zeros. */
     List<Verdict> verdicts();
 
-    /** The fill level of each table, by name. */
+    /** Maps the name of each data path table to its entry count and capacity. */
     Map<String, Table> tables();
 
     /** The number of flow events that were lost because the BPF ring buffer was full. */
     long eventsLost();
 
-    /** The outcomes of reading TLS ClientHellos, by proxy ID. Proxies that never received one are omitted. */
+    /** Maps each proxy ID to its counts of TLS ClientHello outcomes. Proxies without any counts are omitted. */
     default Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
     }

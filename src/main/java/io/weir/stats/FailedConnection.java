@@ -31,7 +31,7 @@ public record FailedConnection(
         return detail.map(Reason::text);
     }
 
-    /** A failed attempt has no state, so a filter by state never matches. */
+    /** A filter that specifies a connection state never matches, because a failed connection has no state. */
     public boolean matches(ConnectionFilter filter) {
         return filter.state().isEmpty()
                 && filter.protocol().map(protocol::equals).orElse(true)

@@ -19,12 +19,14 @@ import java.util.function.Predicate;
 /** Keeps the latest failed connections, and passes them to the access log. */
 public final class FailureLog implements AutoCloseable {
 
-    /** How many failures are kept for each kind. Separate limits keep a flood of one kind from evicting the others. */
+    /**
+     * How many failures of each kind are kept. The limit is per kind, so that frequent kinds cannot evict rare ones.
+     */
     static final int KEPT = 1000;
 
     sealed interface Entry permits FailedConnection, Omitted {}
 
-    /** Stands for failed connections that came too fast to be logged individually. */
+    /** A log entry with the number of failed connections that the rate limit kept out of the log. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;
@@ -84,7 +86,7 @@ public final class FailureLog implements AutoCloseable {
                 .toList();
     }
 
-    /** Unlike {@link #latest}, this omits pending handshakes, and so does not scan the flow table. */
+    /** Returns the recorded failures. Unlike {@link #latest}, does not scan the flow table for pending handshakes. */
     public synchronized List<FailedConnection> recorded() {
         read();
         return latest.values().stream().flatMap(Deque::stream).toList();

@@ -33,7 +33,6 @@ public sealed interface FlowEvent {
             Optional<Endpoint> target,
             Optional<Flow.Splice> splice) {
 
-        /** Creates a connection that did not go through SNI routing. */
         public Connection(
                 Protocol protocol, Flow.Peer client, Flow.Peer vip, Optional<String> proxy, Optional<Endpoint> target) {
             this(protocol, client, vip, proxy, target, Optional.empty());

@@ -23,7 +23,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /** Set up the proxy names and the access log first, because queued events are handled at once. */
+    /** Starts processing events at once. The caller must already have set up the proxy names and the access log. */
     public void start() {
         stream.start();
         failures.start();
@@ -40,7 +40,7 @@ public final class FlowStatistics implements AutoCloseable {
         settings = wanted;
     }
 
-    /** Never waits for the disk. */
+    /** Reports lost access log lines. This call does not block, even if the disk hangs. */
     public AccessLogLoss accessLogLoss() {
         Logging present = logging;
         AccessLogLoss loss =
@@ -48,7 +48,7 @@ public final class FlowStatistics implements AutoCloseable {
         return new AccessLogLoss(present.lostEarlier() + loss.lines(), loss.reason());
     }
 
-    /** The writer also notices a log rotation without this call. */
+    /** Reopens the access log after an external rotation. This is optional, as the writer also detects rotations. */
     public synchronized void reopenAccessLog() {
         logging.writer().ifPresent(AccessLogWriter::reopen);
     }

@@ -25,10 +25,10 @@ public final class FlowStream implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlowStream.class);
     private static final long PAUSE_NANOS = 5_000_000L;
 
-    /** The pause between batches is shorter with flow replication, which needs each event quickly. */
+    /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The longest sleep. During an upgrade, old BPF programs may still run, and they do not wake this reader. */
+    /** The timeout for waiting for events. It is needed during upgrades, as old BPF programs send no wakeups. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -50,7 +50,7 @@ public final class FlowStream implements AutoCloseable {
 
         void seen(FlowEvent event, RawEvent raw);
 
-        /** Called on a connection's FIN or RST. This event is not published to the stream's subscriptions. */
+        /** Called when a connection has a FIN or RST. Only the observer gets this event; subscribers do not. */
         default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 
@@ -105,7 +105,8 @@ public final class FlowStream implements AutoCloseable {
     }
 
     private int readBatch() {
-        // Events carry a monotonic time. Read both clocks for every batch, in case the wall clock has been changed.
+        // Read both clocks to convert the events' monotonic times to wall-clock times. Do this for every batch, because
+        // the wall clock can jump.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH);
@@ -157,12 +158,11 @@ public final class FlowStream implements AutoCloseable {
     }
 
     /**
-     * The data path's request to probe the endpoints of a TCP connection. See {@code bpf/flow/probe.h}.
+     * The data path's request to send keepalive probes to both ends of a TCP connection. See {@code bpf/flow/probe.h}.
      *
      * @param source the client address and port as the target sees them
-     * @param target the target's address. It is empty if the target is no longer known. It is also empty for direct
-     *     server return, where the target's socket uses the VIP.
-     * @param isDeleted whether the connection was deleted on this node. If so, both ends still need a TCP reset.
+     * @param target the target's address; empty in direct server return, or if the target is no longer known
+     * @param isDeleted whether this node has deleted the connection, so that both ends must be reset
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

@@ -23,7 +23,7 @@ public enum HelloOutcome {
     INCOMPLETE,
     /** The client abandoned the connection before a target was chosen. */
     ABANDONED,
-    /** A newer connection evicted this one from the ClientHello table before a target was chosen. */
+    /** The connection was still waiting for its ClientHello when a newer connection took its table entry. */
     EVICTED;
 
     public String text() {

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Histogram {
 
     private final List<Duration> bounds;
-    /** One counter per bucket, one for the values above the last bound, and the sum of all values in nanoseconds. */
+    /** The bucket counts, followed by two more elements: the overflow count, and the sum of all values in ns. */
     private final AtomicLongArray counts;
 
     /** @param bounds the inclusive upper bounds of the buckets, in ascending order */

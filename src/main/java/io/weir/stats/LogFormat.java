@@ -138,7 +138,7 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
                 + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
-    /** The result is an ASCII-only JSON string (RFC 8259, section 7). */
+    /** Quotes the text as an ASCII-only JSON string (RFC 8259, section 7). */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }

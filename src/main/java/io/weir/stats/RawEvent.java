@@ -26,7 +26,7 @@ public record RawEvent(
 
     public sealed interface Change {}
 
-    /** See {@link FlowEvent.Opened} for the components. */
+    /** A connection was established. {@link FlowEvent.Opened} describes the fields. */
     public record Opening(Optional<Duration> handshake, boolean promoted, Duration age) implements Change {}
 
     /**

@@ -56,7 +56,7 @@ final class RotatingFile implements AutoCloseable {
             size = channel.size();
         }
         try {
-            channel.position(size); // another program may have emptied the file (logrotate with copytruncate)
+            channel.position(size); // seek to the end, because logrotate may have truncated the file
             ByteBuffer buffer = ByteBuffer.wrap(lines);
             while (buffer.hasRemaining()) {
                 channel.write(buffer);
@@ -90,7 +90,7 @@ final class RotatingFile implements AutoCloseable {
         return current.get().channel();
     }
 
-    /** A killed process may have left an incomplete last line. */
+    /** Removes an incomplete last line, which a killed process may have left. */
     private static void endWithWholeLine(FileChannel channel) throws IOException {
         long size = channel.size();
         ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, MAX_LINE_BYTES));

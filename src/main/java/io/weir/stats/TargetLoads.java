@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats;
 
-/** The open connections and the connection limit of each target, by index. Thread-safe. */
+/** Looks up a target's open connections and connection limit by the target's index. Thread-safe. */
 public interface TargetLoads {
 
     int open(int target);

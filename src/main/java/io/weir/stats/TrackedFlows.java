@@ -14,8 +14,8 @@ public interface TrackedFlows {
      * A flow, with the proxy ID and the target index that the data path uses for it.
      *
      * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
-     * @param silent true if the flow has exceeded its idle timeout and is not an open TCP connection. Connection
-     *     listings omit silent flows
+     * @param silent whether listings hide the flow because its idle timeout has expired. Always false for an open TCP
+     *     connection
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 
@@ -28,7 +28,7 @@ public interface TrackedFlows {
     /** Like {@link #walk}, but skips each flow whose key fails the test {@code wanted}. Skipping a flow is cheap. */
     void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor);
 
-    /** Returns the flows that still exist for these sorted keys, in the same order. */
+    /** Looks up the flows for a sorted list of keys, in that order. Flows that no longer exist are omitted. */
     List<TrackedFlow> find(List<Cursor> positions);
 
     /**

@@ -24,7 +24,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Frees the histograms of removed targets even if Prometheus never scrapes this node. */
+    /** Frees the histograms of removed targets. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

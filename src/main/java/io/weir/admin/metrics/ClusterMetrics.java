@@ -21,7 +21,7 @@ final class ClusterMetrics {
         // This gauge is published as untyped, because its name ends in _total, which is reserved for counters.
         MetricFamily nodes = page.add(
                 "lb_cluster_nodes_total", Type.UNKNOWN, "Cluster nodes by state, including this node.", "state");
-        // The counts of replicated and of unprotected connections include connections that are closing.
+        // This gauge includes connections that are closing, as does lb_unprotected_connections.
         MetricFamily shadows = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");
         MetricFamily inSync =
                 page.gauge("lb_cluster_in_sync", "Whether this node is synchronized with all live peers (1=yes).");

@@ -43,14 +43,14 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /** A proxy with SNI routes publishes zero counts as well, so that Prometheus's rate() sees the first increment. */
+    /** Adds the TLS ClientHello counters. Zeros are included, so that Prometheus's rate() sees the first increment. */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             Map<HelloOutcome, Long> outcomes = counted.getOrDefault(status.number(), Map.of());
-            // Keep publishing the counts after the proxy's last SNI route is removed. Otherwise, when a route is added
-            // later, Prometheus would see the old counts reappear as a sudden increase.
+            // Publish existing counts even if the proxy no longer has SNI routes. If the counts vanished and later
+            // reappeared, Prometheus would report a false spike.
             if (!status.proxy().sniRoutes().isEmpty() || !outcomes.isEmpty()) {
                 long[] row = OUTCOMES.stream()
                         .mapToLong(outcome -> outcomes.getOrDefault(outcome, 0L))
@@ -67,7 +67,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** The source ports of {@code :per-datagram} traffic are not counted. */
+    /** Adds the metrics of NAT source port usage. They do not cover proxies in {@code :per-datagram} mode. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
         MetricFamily used =
                 page.backendGauge("lb_source_ports_used", "Source ports used by established connections to a backend.");

@@ -11,7 +11,6 @@ import io.weir.model.Settings;
 import io.weir.policy.HealthTrack.Status;
 import java.util.Map;
 
-/** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
 record HealthMetrics(CheckLatencies latencies) {
 
     void addTo(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTargets.Backend> backends) {

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The labels of a sample, encoded for the text formats, so that many samples and scrapes can share the encoding. */
+/** The labels of a Prometheus sample. They are encoded as text once, and then reused across samples and scrapes. */
 final class Labels {
 
     private static final Pattern QUOTED = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"");

@@ -14,7 +14,9 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
         record Value(Labels labels, double value) implements Sample {}
 
-        /** A histogram's buckets are fetched on demand, because the buckets of all targets would take megabytes. */
+        /**
+         * A histogram sample. Its buckets are fetched on demand, because copying them for all targets takes megabytes.
+         */
         record Times(Labels labels, Supplier<Distribution> distribution) implements Sample {}
     }
 

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A snapshot's targets, sorted and with encoded labels. Scrapes reuse them while the proxies and targets are unchanged.
+ * The sorted targets and their Prometheus labels. They are cached until a proxy or target changes.
  *
- * @param indices the data path's targets, by index
+ * @param indices maps each index in the data path's target table to the target's address
  */
 record MetricTargets(
         List<ProxyStatus> proxies,
@@ -30,7 +30,9 @@ record MetricTargets(
     /** A target of one proxy. {@code index} is the target's index in the data path, or 0 while it has none. */
     record Backend(ProxyStatus status, int index, Labels labels, Labels checkLabels) {}
 
-    /** A target, counted over all proxies that use it. {@code indices} are the target's slots in the data path. */
+    /**
+     * A target in the metrics that are summed over all proxies. {@code indices} locate its counters in the data path.
+     */
     record Server(Endpoint endpoint, List<Integer> indices, Labels labels, Labels forward, Labels reverse) {}
 
     static MetricTargets of(Snapshot snapshot) {

@@ -42,7 +42,9 @@ public final class Metrics {
     private final Supplier<ClusterStatus> cluster;
     private volatile Supplier<BgpStatus> bgp = () -> BgpStatus.NONE;
 
-    /** Caches the targets between scrapes. The reference is soft, so that a reload can reclaim the memory. */
+    /**
+     * Caches the targets between scrapes. The soft reference lets the JVM free the cache if a reload needs the memory.
+     */
     private SoftReference<@Nullable MetricTargets> lastTargets = new SoftReference<>(null);
 
     public Metrics(

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics first and reserves heap for them afterwards, because their size is not known in advance. The
-     * method is synchronized, so at most one scrape at a time uses heap that it has not yet reserved.
+     * Reads the metrics, then reserves heap for their actual size. The method is synchronized, so that only one scrape
+     * at a time can exceed the heap budget.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

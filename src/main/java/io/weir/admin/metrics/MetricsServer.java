@@ -23,7 +23,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, plus Jetty's acceptor and selector threads. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection stays open as long as the server sends this many bytes in each timeout period. */
+    /** A connection is closed as too slow if the server sends fewer bytes than this within one timeout period. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

@@ -20,8 +20,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * Like {@link #REMEMBERED}, but for targets discovered from files or SRV records. Such targets are rarely added
-     * again. The separate limit keeps them from evicting the counts of configured targets.
+     * The maximum number of removed targets from service discovery (files, SRV records) whose counts are remembered.
+     * They have their own limit, so that they cannot evict the counts of configured targets.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
@@ -48,8 +48,7 @@ final class MonotonicCounts<K, S> {
         private Map<S, long[]> last = Map.of();
 
         /**
-         * False if the target was only ever discovered from a file or an SRV record. The flag stays true after the
-         * target leaves the configuration, because its metrics are published until its connections end.
+         * Whether the configuration has ever listed this target. False for a target known only from service discovery.
          */
         private boolean wasConfigured;
 
@@ -98,7 +97,7 @@ final class MonotonicCounts<K, S> {
         return shown;
     }
 
-    /** Call {@link #endScrape} after updating the last key. */
+    /** Updates and returns one key's counters. Call {@link #endScrape} once all keys have been updated. */
     long[] update(K key, Map<S, long[]> rows, boolean isConfigured) {
         Account<S> account = accounts.get(key);
         if (account == null) {
@@ -112,7 +111,7 @@ final class MonotonicCounts<K, S> {
         return account.update(rows);
     }
 
-    /** Keys that this scrape has not updated count as removed. */
+    /** Ends a scrape. Any target or proxy whose counters were not updated during the scrape is treated as removed. */
     void endScrape() {
         if (accounts.size() > keysUpdatedInScrape) {
             accounts.forEach((key, account) -> {

@@ -6,7 +6,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** Counts the configuration reloads since the node was started. */
 public final class ReloadCounts {
 
     public enum Result {
@@ -49,7 +48,9 @@ public final class ReloadCounts {
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }
 
-    /** For a failed configuration from the admin API. It raises no alert, because the node's file is not at fault. */
+    /**
+     * Counts a failed reload of a configuration sent to the admin API. No alert is raised, as the file is not at fault.
+     */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);
     }

@@ -40,7 +40,7 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    /** @param targets the targets by index, except those whose index was reassigned while the counters were read */
+    /** @param targets maps data path indices to targets. An index is omitted if it was reassigned during the scrape */
     private record Scrape(Snapshot snapshot, Map<Integer, Endpoint> targets, Predicate<Endpoint> configured) {
 
         boolean isConfigured(ProxyTarget target) {
@@ -114,7 +114,7 @@ final class TrafficMetrics {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, counted) -> scrape.target(place)
                 .ifPresent(target -> rows.merge(target, Map.of(place, row(counted)), TrafficMetrics::union)));
-        // These two metrics omit a target until the target has had traffic.
+        // The byte and packet counters list only targets that have had traffic.
         MetricFamily bytes = page.counter(
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
@@ -140,14 +140,14 @@ final class TrafficMetrics {
             rows.merge(target, Map.of(place, new long[] {counted.opened()}), TrafficMetrics::union);
         }));
         sorted.backends().forEach((target, backend) -> {
-            if (target.endpoint().equals(scrape.targets.get(backend.index()))) { // report 0 for idle targets too
+            if (target.endpoint().equals(scrape.targets.get(backend.index()))) {
                 open.add(active.getOrDefault(target, 0L), backend.labels());
                 Map<Place, long[]> own = Objects.requireNonNullElse(rows.remove(target), Map.of());
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // The loop has taken the current targets out of rows, so only removed targets are left. There is no need to
-        // call endScrape(), because settle() does that.
+        // Publish the counters of removed targets, which are the only entries left in rows. settle() also ends the
+        // scrape.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }
@@ -165,7 +165,7 @@ final class TrafficMetrics {
         bytes.add(row[3], reverse);
     }
 
-    /** The result is kept between scrapes. For a single entry, an immutable map takes a fifth of a HashMap's memory. */
+    /** Merges two maps. The result is immutable to save memory: for one entry, a HashMap is five times as large. */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         if (earlier.isEmpty()) {
             return later;

@@ -148,8 +148,8 @@ public record ClusterRoutes(ManagedNode node) {
     }
 
     /**
-     * With BGP, all nodes announce the prefixes in {@code :source-networks}, so any node can receive replies to those
-     * addresses. Replies to any other source NAT address reach only this node.
+     * Returns a warning if BGP announces the VIPs but not all source NAT addresses. Replies to an unannounced address
+     * reach only this host, so those connections cannot fail over.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
 
-    /** The access lists in the response to {@code GET config}. The components are named after configuration keys. */
+    /** The part of the {@code GET config} response that names each proxy's allow list and deny list. */
     public record AccessListsView(List<ProxyListsView> proxies) {
 
         public List<String> files() {

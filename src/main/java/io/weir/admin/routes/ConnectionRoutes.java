@@ -34,14 +34,16 @@ import java.util.function.Supplier;
 public record ConnectionRoutes(ManagedNode node) {
 
     public static final int LARGEST_PAGE = 1000;
-    /** A larger page would overflow the heap's survivor space, and so make the heap grow. */
+    /**
+     * The limit keeps a page small enough for the garbage collector's survivor space. Otherwise the heap would grow.
+     */
     public static final int LARGEST_COMPACT_PAGE = 3000;
 
     private static final int PAGE = 100;
 
     /**
-     * Sorts before all connections. The node caches its scan of the flow table only if a page starts after a cursor.
-     * Starting the first page at this cursor therefore saves the second page a scan.
+     * The cursor for the first page; it sorts before all connections. Passing a cursor makes the node cache its scan of
+     * the flow table for the following pages.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 
@@ -232,7 +234,7 @@ public record ConnectionRoutes(ManagedNode node) {
         ConnectionFilter filter = filter(request);
         Cursor after = request.query("after", Cursor::parse).orElse(START);
         int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
-        request.reserve().forConnections(limit); // the other pages are small enough to need no reservation
+        request.reserve().forConnections(limit); // only compact pages are large enough to need reserved heap
         Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
         return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
     }

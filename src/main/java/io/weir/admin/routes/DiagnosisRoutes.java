@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** Heartbeats are needed because only a write detects a closed socket. */
+    /** The number of polls between heartbeats. Writing a heartbeat reveals whether the client has disconnected. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**
@@ -75,10 +75,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /**
-     * The heartbeat event of a trace, with the number of packets that were skipped so far. The CLI parses every event
-     * into this record; {@code omitted} is empty for other events.
-     */
+    /** The number of packets that a trace has skipped so far. Only the trace's heartbeat events have this field. */
     public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {
@@ -141,7 +138,9 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** The trace ends when its proxy is removed, because a re-created proxy would have another ID. */
+    /**
+     * Streams traced packets to the client. Stops if the traced proxy is removed, as its ID is then no longer valid.
+     */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

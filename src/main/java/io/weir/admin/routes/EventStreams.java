@@ -124,7 +124,10 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** These notices wait until all pending route changes are sent, because a route change may have caused them. */
+        /**
+         * Notices that are delayed until all route changes have been sent, so that the client sees causes before
+         * effects.
+         */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {
@@ -270,7 +273,10 @@ public final class EventStreams implements AutoCloseable {
             this.subscription = subscription;
         }
 
-        /** A background thread also calls this, because the client's thread blocks when the client stops reading. */
+        /**
+         * Moves new route changes into the backlog, and discards the backlog if it is too long. A background thread
+         * also calls this method, so that the limit applies to stalled clients too.
+         */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
                 if (waiting > MAX_BEHIND) {

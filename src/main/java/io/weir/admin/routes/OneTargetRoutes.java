@@ -111,8 +111,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * The API cannot change a target that comes from a file or from SRV records. The error must not be a 404, because
-     * the CLI's {@code --if-needed} treats a 404 as success.
+     * Returns an error if the target comes from a file or from SRV records, because the API cannot change such a
+     * target. The error is not a 404, because the CLI's option {@code --if-needed} would treat a 404 as success.
      */
     private Optional<HttpError> errorIfDiscovered(String target, Proxy proxy) {
         String advice = "change it there, or run 'weir drain " + target + "' to stop its new connections";

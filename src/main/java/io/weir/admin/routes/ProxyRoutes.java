@@ -252,7 +252,7 @@ public record ProxyRoutes(ManagedNode node) {
         }
     }
 
-    /** Keeps repeated requests from growing the configuration until the heap overflows. */
+    /** Rejects a change if the enlarged configuration would not fit into the heap. */
     private void requireHeap(long additionalBytes) {
         Optional<Desired> running = node.operations().status().desired();
         running.flatMap(desired -> HeapNeed.shortage(desired, additionalBytes, Heap.LIMIT))

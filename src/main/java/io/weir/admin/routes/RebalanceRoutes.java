@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Do not reset more connections if the caller has disconnected. Only a failed write reveals a disconnect,
-            // and the first write after a disconnect still succeeds. So write one extra line before each step.
+            // Send a keep-alive line, to detect a disconnected caller before more connections are reset. This extra
+            // write is needed because TCP reports a disconnect only on the second write.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

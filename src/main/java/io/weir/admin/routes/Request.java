@@ -23,7 +23,7 @@ import java.util.function.Function;
 /** An HTTP request as handlers see it, with the caller's rights and the heap memory that is reserved for it. */
 public record Request(Context context, Access rights, RequestMemoryLimits.Reservation reserve) {
 
-    /** Enough for ten thousand proxies with one route each. */
+    /** The size limit for a request body, in bytes. It is enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
 
     /**
@@ -38,7 +38,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
     private static final String SUBJECT = "log-subject";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Describes the change for the log. Needed only if the request's path does not describe it. */
+    /** Sets the log's description of what this request changed. Needed only if the URL path does not show that. */
     void setLogSubject(String subject) {
         context.attribute(SUBJECT, subject);
     }
@@ -134,7 +134,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return ApiJson.plain(read(maxBytes));
     }
 
-    /** An empty JSON object is allowed, because some clients always send one. */
+    /** Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one. */
     public void refuseBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
             return;
@@ -153,7 +153,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         }
     }
 
-    /** Limits the total time, because a caller that trickles bytes would never hit the idle timeout. */
+    /** Reads the request body with an overall deadline, because a very slow sender never triggers the idle timeout. */
     private byte[] readAll(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 public final class RequestMemoryLimits {
 
-    /** How long a request waits for free heap memory. Even the largest configuration reloads in less time. */
+    /** How long a request waits for free heap memory. This is long enough for the slowest reload to finish. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final int HEAP_BYTES_PER_BODY_BYTE = 40;

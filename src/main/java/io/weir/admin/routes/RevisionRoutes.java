@@ -25,9 +25,11 @@ public record RevisionRoutes(ManagedNode node) {
     public static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. The last two mean
-     *     that the revision was discarded after a network partition. A {@code lost} revision needs an operator's
-     *     attention. An {@code aside} revision does not, for example because an operator has acknowledged the loss
+     * One configuration revision.
+     *
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
+     *     {@code lost} if it was discarded after a network partition. It is {@code aside} if it was discarded but needs
+     *     no attention, for example because an operator has acknowledged the loss
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -156,9 +158,11 @@ public record RevisionRoutes(ManagedNode node) {
         return new DifferencesView(peers, unknown, configurations.toFile().orElse(List.of()));
     }
 
-    /** Needs a configured API key, because otherwise any user of this host could obtain the cluster's keys. */
+    /**
+     * Invites a new node. An invitation reveals the cluster's keys, so the admin API must be protected by an API key.
+     */
     private InvitationView invite() {
-        // The API may reveal the cluster's keys only if the setting :revisions is on. This call throws if it is off.
+        // Throw unless the setting :revisions is on, because invitations are allowed only with that setting.
         of(node);
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {

@@ -139,7 +139,7 @@ public record Route(
         return returns(new Shape.Events(Shape.of(event)), stream);
     }
 
-    /** Reserves heap for a response that lists all targets. Call this after the route's handler is set. */
+    /** Wraps the current handler, so that it first reserves heap for a response that lists all targets. */
     Route withRowMemory() {
         return returns(response, call -> {
             call.reserve().forAllTargets();

@@ -3,7 +3,7 @@ package io.weir.admin.routes;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 
-/** The responses that are not the JSON form of a resource. */
+/** A special response of the admin API: either a stream, or a short confirmation message. */
 public interface RouteResponse {
 
     interface Stream extends RouteResponse {

@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 
 public record RouteTable(List<Route> routes) {
 
-    /** Sorts by number of path parameters, so that {@code connections/count} precedes {@code connections/{id}}. */
+    /**
+     * Puts routes with fewer path parameters first, so that {@code connections/count} is matched before {@code
+     * connections/{id}}.
+     */
     public RouteTable {
         routes = routes.stream()
                 .sorted(Comparator.comparing((Route route) -> route.parameters().stream()

@@ -17,20 +17,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A connection in a compact page. It omits the fields that it shares with an earlier connection of the page, such as
- * VIP and target. Writing and parsing those fields would take most of the time of a large listing.
+ * An abbreviated connection, which makes large listings faster to write and parse. It refers to an earlier connection
+ * in the same page instead of repeating fields such as the VIP and the target.
  *
  * @param earlier the index of that earlier connection in the page
  */
 @JsonSerialize(using = ShortConnection.Serializer.class)
 public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource> source) {
 
-    /** Describes the JSON form in the OpenAPI document. */
+    /** The OpenAPI document's description of the JSON array that encodes a {@link ShortConnection}. */
     public static final String FORMAT = "The index of an earlier connection of this page, followed by client, age-sec,"
             + " idle-sec, source, packets-forward, bytes-forward, packets-reverse and bytes-reverse. Nulls at the end"
             + " are omitted. All other fields are those of the earlier connection.";
 
-    /** Compares connections by the fields that the short form omits. */
+    /** A map key that is equal for connections with the same VIP, target and other fields that are sent only once. */
     private record SharedFields(Entry entry) {
         @Override
         public boolean equals(Object other) {

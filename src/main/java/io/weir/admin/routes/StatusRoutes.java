@@ -240,7 +240,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /** Takes disabled IP forwarding from {@code outages}, because the cached host problems can be 30 s old. */
+    /** Lists the host settings that block traffic. The IP forwarding state is current; the rest can be 30 s old. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

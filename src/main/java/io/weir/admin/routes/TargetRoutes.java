@@ -194,7 +194,7 @@ record TargetRoutes(ManagedNode node) {
         return found;
     }
 
-    /** Skips the targets that are already in the requested state, but fails if all of them are. */
+    /** Applies a change to each target that needs it. Throws if all targets are already in the requested state. */
     private static void changeEach(List<Endpoint> targets, Consumer<Endpoint> change) {
         List<RefusedException> refusals = new ArrayList<>();
         for (Endpoint target : targets) {

@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** HTTP routes for traffic counters and latencies. */
 public final class TrafficRoutes {
 
     private final ManagedNode node;
@@ -61,7 +60,9 @@ public final class TrafficRoutes {
         }
     }
 
-    /** A proxy's totals. A target of several routes counts once. A removed target counts while it has connections. */
+    /**
+     * A proxy's traffic, summed over its distinct targets. Removed targets are included while they have connections.
+     */
     public record ProxyTrafficView(String proxyName, long opened, VolumeView volume) {}
 
     /**

@@ -59,8 +59,8 @@ final class AdminListener {
         config.http.maxRequestSize = Request.MAX_BODY;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
         threads.setIdleTimeout((int) IDLE.toMillis());
-        // Run requests on platform threads. On virtual threads, a long response would compete with thousands of health
-        // checks for the carrier threads.
+        // Give Jetty platform threads in place of virtual threads. Virtual threads would have to share their carrier
+        // threads with thousands of health checks.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;
@@ -80,7 +80,7 @@ final class AdminListener {
             // because verifying the name is the client's job.
             http.addCustomizer(new SecureRequestCustomizer(false));
         }
-        // Jetty rejects these in a path by default, but the API needs them: encoded slashes (10.0.0.0%2F8), encoded
+        // Allow the following in URL paths, which Jetty rejects by default: encoded slashes (10.0.0.0%2F8), encoded
         // percent signs ([fe80::1%25eth0]:80), and unencoded brackets.
         http.setUriCompliance(UriCompliance.DEFAULT.with(
                 "sources have slashes, zones have percent signs, IPv6 targets have brackets",
@@ -116,7 +116,7 @@ final class AdminListener {
         return (tls.isPresent() ? "https://" : "http://") + listener.bind().beforePort() + ":" + port;
     }
 
-    /** Existing connections keep the old certificate. */
+    /** Switches to a new TLS certificate. Existing connections keep the old one. */
     void use(SSLContext context) {
         tls.ifPresent(factory -> {
             try {

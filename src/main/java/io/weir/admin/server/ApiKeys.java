@@ -20,7 +20,7 @@ final class ApiKeys {
 
     private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
 
-    /** The digests of the keys; empty for a key that is not configured. */
+    /** The digest of the full-access API key; empty if that key is not configured. */
     private final byte[] full;
 
     private final byte[] readOnly;
@@ -52,8 +52,8 @@ final class ApiKeys {
             }
             return text;
         } catch (NoSuchFileException missing) {
-            // Do not attach the caught exception, because its message contains the path. The path may be secret: the
-            // user may have entered the API key instead of a file name.
+            // Omit the caught exception, because it quotes the file name. The user may have entered the secret API key
+            // as the file name by mistake.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
@@ -70,7 +70,7 @@ final class ApiKeys {
         return Arrays.equals(full, other.full) && Arrays.equals(readOnly, other.readOnly);
     }
 
-    /** A wrong key gets {@code ANYONE}. */
+    /** Returns the access level of an API key. A wrong key gets the lowest level, {@code ANYONE}. */
     Access grant(String key) {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);

@@ -66,7 +66,8 @@ final class Authenticator {
         String advice = "send a key: X-API-Key: KEY, or Authorization: Bearer KEY";
         String key = caller.key().orElseThrow(() -> refused.refuse(Reason.NO_KEY, address, advice));
         Optional<Access> unlessLockedOut = guesses.grant(address, key, keys, System.nanoTime());
-        // Too many wrong keys lock a caller out. A local caller may be the operator, so it is only slowed down.
+        // Refuse a remote caller that has sent too many wrong keys. A local caller is only throttled, because it may be
+        // the operator.
         if (unlessLockedOut.isEmpty() && !isOwn.test(address)) {
             String message = "too many wrong keys came from " + address
                     + ": that address is locked out; try again in a few seconds, or from the node's host";

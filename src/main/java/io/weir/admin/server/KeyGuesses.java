@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits how many different wrong API keys one IP address can try. Beyond the limit, the address is locked out for a
- * while. The lockout also rejects valid keys, because accepting one would reveal a correct guess. Other addresses are
- * not affected. Repeating the same wrong key counts once, so that a program with an outdated key does not lock out
- * others at its address. IPv6 callers are grouped by /64.
+ * Locks an IP address out for a while if it tries too many different wrong API keys. IPv6 addresses are grouped by /64.
+ *
+ * <p>During a lockout, valid keys are rejected too, so that guessing cannot continue. A repeated wrong key counts only
+ * once, so that a program with an outdated key causes no lockout.
  */
 final class KeyGuesses {
 
@@ -25,7 +25,9 @@ final class KeyGuesses {
 
     private static final int PER_SECOND = 1;
 
-    /** An attacker with more addresses than this can evade the limit, but that is true for any table size. */
+    /**
+     * Bounds the memory for tracking wrong keys. An attacker with more IP addresses than this can evade the lockout.
+     */
     private static final int MAX_TRACKED_ADDRESSES = 4096;
 
     private static final Duration THROTTLE_DELAY = Duration.ofMillis(10);
@@ -80,8 +82,8 @@ final class KeyGuesses {
     }
 
     /**
-     * Callers on this host are slowed to 100 key checks per second instead of being locked out. All users behind a
-     * local HTTP proxy share one address, so a lockout would also block the operator.
+     * Checks the API key of a local caller, at most 100 times per second. Local callers are never locked out, because
+     * the operator may share their address through a local HTTP proxy.
      */
     Access grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

@@ -42,7 +42,7 @@ final class RequestFilter {
 
     void pass(Context context) {
         Caller caller = Caller.of(context);
-        // Javalin would obey this header, which would let a read-only caller make changes.
+        // Reject X-HTTP-Method-Override. Javalin obeys this header, so a read-only caller could use it to make changes.
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             String message = "the header " + Header.X_HTTP_METHOD_OVERRIDE
                     + " is not supported; send the request with the intended method";
@@ -95,7 +95,7 @@ final class RequestFilter {
         throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
     }
 
-    /** Access-Control-Allow-Credentials is not needed, because the API key is sent in a header. */
+    /** Sets the CORS headers. Access-Control-Allow-Credentials is not needed, because the API uses no cookies. */
     private void allowOrigin(Context context, Caller caller) {
         caller.header("Origin").filter(authenticator::isAllowed).ifPresent(origin -> {
             context.header("Access-Control-Allow-Origin", origin);

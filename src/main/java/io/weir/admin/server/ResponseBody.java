@@ -15,10 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends a response as JSON. A large body is streamed, so that it is never in the heap as a whole. A large body is also
- * compressed, because a dashboard on a phone may fetch a thousand targets every two seconds.
- */
+/** Sends a response as JSON. A large body is streamed to save heap, and compressed to save bandwidth. */
 final class ResponseBody extends OutputStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseBody.class);

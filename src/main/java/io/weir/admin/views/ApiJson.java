@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 /** Writes response records as JSON with names in kebab-case, and parses requests into maps and lists. */
 public final class ApiJson {
 
-    /** The deepest valid configuration has eight levels. */
+    /** The nesting limit for JSON. A valid configuration needs at most eight levels. */
     private static final int MAX_DEPTH = 32;
 
     private static final Pattern INTERNALS = Pattern.compile(
@@ -87,8 +87,8 @@ public final class ApiJson {
     }
 
     /**
-     * Jackson's messages mention its internals, and can quote a token that is an API key. This method has to match
-     * their text, because the exception types do not tell the errors apart.
+     * Rewrites a Jackson error message, which could reveal Jackson's internals or quote an API key. Errors are
+     * recognized by their text, because they share exception types.
      */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());

@@ -48,8 +48,8 @@ public final class ClusterViews {
             List<String> withoutForwardSecrecy) {}
 
     /**
-     * The JSON form of a {@link ReplicationStatus}; inSync and promoted come from {@link ClusterStatus}. The lags are 0
-     * if there was no new connection in the last minute.
+     * The state of connection replication; see {@link ReplicationStatus} and {@link ClusterStatus}. The lag percentiles
+     * are 0 if there was no new connection in the last minute.
      */
     public record FlowsView(
             boolean inSync,

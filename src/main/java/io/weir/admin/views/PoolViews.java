@@ -23,7 +23,7 @@ public final class PoolViews {
 
     private PoolViews() {}
 
-    /** The targets of the route for {@code source} or {@code sniHostname}; the default targets if both are empty. */
+    /** The targets of one source route or SNI route. If no route is named, these are the proxy's default targets. */
     public record PoolView(
             String proxyName, Optional<String> source, Optional<String> sniHostname, List<PoolTargetView> targets) {}
 

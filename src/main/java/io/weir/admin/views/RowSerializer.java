@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
 
-    /** A record that a response contains once per target. Add each such record to {@code RowSerializerTest}. */
+    /** A record that is serialized without reflection. Add each implementation to {@code RowSerializerTest}. */
     @JsonSerialize(using = RowSerializer.class)
     public interface Row {
         /** Returns all components of the record, in the order of their declaration. */

@@ -126,14 +126,13 @@ public final class TargetViews {
         RECOVERING
     }
 
-    /** The health of a proxy's default targets, followed by those of its routes. All lists have the same order. */
+    /** The health and weights of a proxy's targets, as parallel lists. Default targets come before route targets. */
     public record HealthView(
             String proxyName,
             List<TargetHealthView> targets,
             List<Integer> originalWeights,
             List<Integer> effectiveWeights) {}
 
-    /** The JSON form of a {@link DrainReport}. */
     public record DrainView(
             String targetId,
             String proxyName,

@@ -158,8 +158,8 @@ public record NodeAddress(
         try {
             return key(Files.readAllBytes(file), origin);
         } catch (NoSuchFileException missing) {
-            // The user may have entered the secret key in place of the file name. So do not attach the original
-            // exception, whose message contains that name.
+            // Omit the caught exception, because it quotes the file name. The user may have entered the secret API key
+            // as the file name by mistake.
             throw CommandFailure.usage(origin + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw CommandFailure.usage(
@@ -167,7 +167,7 @@ public record NodeAddress(
         }
     }
 
-    /** The key is secret, so error messages name its {@code origin} and never quote it. */
+    /** Parses an API key. The error message says where the key came from, but never quotes the key. */
     private static String key(byte[] text, String origin) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), origin + " holds no key: a key is one line without blanks");
@@ -191,7 +191,8 @@ public record NodeAddress(
         List<String> lines = new ArrayList<>();
         boolean isSingle = details.size() == 1;
         for (HttpError.Detail detail : details) {
-            // A path that starts with "?" names a query parameter, which the user gave as an option.
+            // The API names an invalid query parameter as "?name". Remove the "?", because CLI users know it as an
+            // option.
             String path = isSingle ? detail.path().replaceFirst("^\\?", "") : detail.path();
             lines.add(isSingle && path.isEmpty() ? detail.message() : path + ": " + detail.message());
         }

@@ -166,7 +166,7 @@ public final class NodeClient {
             return join(response);
         }
 
-        /** Returns a top-level string field. Waits for the whole response only if the first bytes lack the field. */
+        /** Returns a top-level string field of the JSON response, if possible before the whole response has arrived. */
         public Optional<String> peek(String field) {
             return CliJson.peek(prefix.join(), field).or(() -> CliJson.peek(await().body, field));
         }
@@ -193,7 +193,9 @@ public final class NodeClient {
             return parsed();
         }
 
-        /** Returns empty if the node has refused the request with this error code. Other refusals throw. */
+        /**
+         * Returns the JSON body, or empty if the request failed with the given error code. Throws for any other error.
+         */
         public Optional<JsonNode> unless(String code) {
             return status >= 400 && error().code().equals(code) ? Optional.empty() : Optional.of(json());
         }
@@ -311,7 +313,7 @@ public final class NodeClient {
         HttpURLConnection http = request(method, path, content.length);
         try {
             http.connect();
-        } catch (SocketTimeoutException timedOut) { // a read timeout has the same type, but needs another message
+        } catch (SocketTimeoutException timedOut) { // report a connect timeout differently from a read timeout
             throw address.unreachable(
                     "no response within " + CONNECT_TIMEOUT.toSeconds() + " s; is the host up?", timedOut);
         }

@@ -32,7 +32,7 @@ public final class NodeOrPins extends NodeOptions {
         return pins != null;
     }
 
-    /** The option -c does not count. */
+    /** Returns the name of an option that the user gave: --url, --key-file, --ca-file or --pin-path. */
     public Optional<String> firstGiven() {
         return pins != null && apiOption().isEmpty() ? Optional.of("--pin-path") : apiOption();
     }

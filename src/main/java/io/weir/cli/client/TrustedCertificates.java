@@ -19,12 +19,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Reads the trusted certificates for HTTPS from PEM files. */
 final class TrustedCertificates {
 
     private TrustedCertificates() {}
 
-    /** Trusts a certificate if a CA in this file has signed it and it matches the host name. */
+    /** Returns a TLS context that trusts the CAs in the file. Host names are verified as usual. */
     static SSLContext signedBy(Path file) {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");

@@ -66,11 +66,10 @@ final class BgpOptions {
     }
 
     /**
-     * Appends a prefix length to each NAT source address of a joining node: 10.9.0.2 becomes 10.9.0.2/28, for example.
-     * This is the format of --source-address. The length comes from the inviting node's {@code :source-networks},
-     * because that setting must be the same on all nodes.
+     * Converts a joining node's source NAT addresses to the format of --source-address, such as 10.9.0.2/28. The prefix
+     * length is copied from the inviting node's {@code :source-networks}, because all nodes must agree on it.
      *
-     * @param ofPeer the configuration text of the node that sent the invitation
+     * @param ofPeer the configuration text of the inviting node
      */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")

@@ -51,8 +51,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // packaging/lifecycle.sh searches this output for the words "no proxy". It must not start Weir with an
-            // empty configuration, because Weir would then remove the proxies of an attached data path.
+            // If the proxies come from stored revisions, the summary must not say "no proxy". packaging/lifecycle.sh
+            // takes those words to mean that starting Weir would interrupt traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             String summary = isJoined

@@ -48,7 +48,7 @@ final class ConnectionOptions {
                 .with("state", state);
     }
 
-    /** Rejects --proxy, because the flow table does not store proxy names. */
+    /** Returns a filter for the BPF flow table. Rejects --proxy, because that table does not store proxy names. */
     Predicate<Flow> pinnedFlowFilter() {
         if (proxy != null) {
             throw CommandFailure.unreachable(

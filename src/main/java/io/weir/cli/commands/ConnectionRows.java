@@ -45,7 +45,7 @@ final class ConnectionRows {
         }
     }
 
-    /** A page whose connections stay JSON, so that {@code --json} also prints fields that newer nodes add. */
+    /** A page of connections as raw JSON, so that {@code --json} also prints fields added by newer Weir versions. */
     private record RawPage(JsonNode connections) {}
 
     private ConnectionRows() {}
@@ -56,12 +56,12 @@ final class ConnectionRows {
         Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
         NodeClient.Pending page = listing.request(node, filter, limit);
         if (isCompact && page.await().isNotFound()) {
-            // An older node has no compact listing. An unknown proxy also causes a 404, which the retry reports.
+            // Retry with the full listing, because older Weir versions answer 404 for the compact listing.
             listing = Listing.FULL;
             page = listing.request(node, filter, limit);
         }
         while (page != null) {
-            // Assume that the current page is full. If it is not, there is no next page to request.
+            // Compute how many rows are still needed after this page. Every page except the last has pageSize rows.
             long left = limit - printer.printed() - listing.pageSize;
             String after = page.peek("next").orElse(null);
             NodeClient.Pending next =
@@ -75,8 +75,8 @@ final class ConnectionRows {
             return printer.printJson(ViewReader.read(page.json(), RawPage.class).connections());
         }
         List<ConnectionView> rows = page.connections();
-        // Column widths are computed per batch. Use batches of PAGE_SIZE rows, so that the compact and the full listing
-        // look the same. The loop runs at least once, to print the heading.
+        // Print PAGE_SIZE rows at a time, so that the column widths do not depend on the size of the response. The loop
+        // runs at least once, to print the heading.
         int start = 0;
         boolean isOpen;
         do {

@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Changes the exit code of a failure in the middle of the list. With {@code UNREACHABLE}, the command would fall
-     * back to the pinned flow table and print the same rows again.
+     * Prints the connections. A failure after the first row gets the exit code FAILED. This keeps the caller from
+     * falling back to the BPF flow table and printing the same rows again.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

@@ -57,8 +57,8 @@ final class DetachCommand extends Subcommand {
     }
 
     /**
-     * Refuses the default pin path if the file has errors. An error could be a misspelled {@code :pin-path}, and the
-     * default path could belong to another node.
+     * Returns the pin path from a configuration file. If the file has errors, this method throws instead of using the
+     * default path, which could belong to another node.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

@@ -48,7 +48,7 @@ final class Privileges {
     static Optional<String> missing(List<String> status, Capability... more) {
         long effective = capabilitySet(status, "CapEff:");
         List<Capability> missing = new ArrayList<>(List.of(Capability.CAP_NET_ADMIN));
-        if (!Capability.CAP_SYS_ADMIN.in(effective)) { // CAP_SYS_ADMIN implies these newer capabilities
+        if (!Capability.CAP_SYS_ADMIN.in(effective)) { // CAP_SYS_ADMIN implies CAP_BPF and CAP_PERFMON
             missing.addAll(List.of(Capability.CAP_BPF, Capability.CAP_PERFMON));
         }
         missing.addAll(List.of(more));

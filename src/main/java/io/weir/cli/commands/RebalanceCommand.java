@@ -62,7 +62,7 @@ final class RebalanceCommand extends NodeCommand {
             show(answer, () -> printPlan(plan, out()));
             return;
         }
-        // With --json, standard output has only the result.
+        // With --json, print the plan to stderr, so that stdout contains only JSON.
         printPlan(plan, isJson() ? err() : out());
         String connections = Plural.of(plan.planned(), "connection");
         String withoutTerminal = "nothing was reset: there is no terminal to confirm on; --yes resets up to "
@@ -77,7 +77,10 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /** After Ctrl-C, the node may reset a few more connections before it notices that this client has gone. */
+    /**
+     * Prints the progress of a rebalance. After Ctrl-C, the printed count may be too low, as the node stops a bit
+     * later.
+     */
     private boolean follow(NodeClient node, String request) {
         Thread interrupted = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")
@@ -108,7 +111,7 @@ final class RebalanceCommand extends NodeCommand {
             markFailedIf(view.status() != RebalanceStatus.BALANCED);
             return false;
         }
-        // After the last reset, print one more progress line: "waiting for the clients to reconnect".
+        // Compute how many progress lines should have been printed by now. One extra line follows the last reset.
         long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
                 ? PROGRESS_LINES + 1
                 : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());

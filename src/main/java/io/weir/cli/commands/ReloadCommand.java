@@ -41,8 +41,8 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Tries the admin API first, and falls back to SIGHUP, which needs no credentials. The credentials come from the
-     * file that the user has just edited, so the node may not accept them yet.
+     * Requests a reload through the admin API, and falls back to SIGHUP. The fallback is needed if the user has changed
+     * the API key in the file, because the node still expects the old key.
      */
     private List<Change> reload() {
         try {
@@ -97,13 +97,15 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** The option -c only locates the node. The node always reloads its own file, which may surprise the user. */
+    /**
+     * Warns if the file given with -c differs from the running configuration. A node only ever reloads its own file.
+     */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe can be read only once, and it was already read to get the node's address
         }
         Desired read = services().load(file).desired();
-        // Ignore stats-enabled: a node that was started with --stats differs from its own file in that setting.
+        // Ignore a difference in stats-enabled, because the node's option --stats overrides that setting.
         boolean differs = !read.settings().revisions()
                 && difference(client, read).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled"));

@@ -76,7 +76,7 @@ final class RunCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Waits for the start to finish first, because a half-started node cannot be stopped. */
+    /** Stops the node. If the node is still starting, this method first waits for the start to finish. */
     private static void stop(CompletableFuture<Daemon> started, Logger log, Settings.OnStop onStop) {
         try {
             started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();

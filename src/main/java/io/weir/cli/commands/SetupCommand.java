@@ -206,7 +206,6 @@ final class SetupCommand extends Subcommand {
         nextSteps.forEach(out()::println);
     }
 
-    /** Files outside /etc may be meant for another host. */
     private boolean isForThisHost() {
         return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }
@@ -289,8 +288,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Builds a joining host's setup from the inviting node's {@code weir setup} options. Returns empty for the third
-     * node of a VRRP cluster, because Weir generates keepalived's configuration only for a pair.
+     * Builds this host's setup from the {@code weir setup} options of the node that invited it. Returns empty if a VRRP
+     * cluster would have more than two nodes, because Weir configures keepalived only for pairs.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

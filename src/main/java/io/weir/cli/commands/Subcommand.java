@@ -10,7 +10,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/** The base class of all subcommands. */
 abstract class Subcommand implements Callable<Integer> {
 
     @ParentCommand

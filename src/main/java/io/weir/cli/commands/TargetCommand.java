@@ -49,7 +49,7 @@ final class TargetCommand extends NodeCommand {
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // --if-needed must not hide a malformed target
+            requireTargets(target.replaceFirst(":any$", "")); // reject a malformed target even with --if-needed
         }
     }
 
@@ -77,7 +77,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Fails with a hint if the target lacks its port. Users may omit the port because "weir drain" needs none. */
+    /** Throws an error that asks for the port if the user gave only the host of an existing target. */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

@@ -52,8 +52,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns the text of a backup: a revision's configuration and access lists. The CLI prints control characters as
-     * escapes, but EDN allows no escapes between tokens. So control characters between tokens become spaces.
+     * Returns a revision's configuration and access lists as the text of a backup. Control characters between EDN
+     * tokens are replaced with spaces. Otherwise the CLI would print them as escapes, which are invalid there.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -108,7 +108,7 @@ abstract class TextCommand extends NodeCommand {
         return true;
     }
 
-    /** A backup that lacks an access list only causes a warning, because earlier versions did not back up lists. */
+    /** Warns of each access list that a backup lacks. This is not an error, as older versions did not back up lists. */
     private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()

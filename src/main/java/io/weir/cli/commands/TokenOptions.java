@@ -66,7 +66,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // the input may be UTF-16; without its NUL bytes, the token is ASCII
+            if (next != 0) { // skip NUL bytes, so that UTF-16 input also works
                 text.append((char) next);
             }
         }

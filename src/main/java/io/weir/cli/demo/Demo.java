@@ -66,7 +66,7 @@ public final class Demo implements AutoCloseable {
     static LockFile.Held acquire(LockFile file) {
         try {
             return file.tryLock(0).orElseThrow(OverlappingFileLockException::new);
-        } catch (OverlappingFileLockException held) { // by another process, or by this one
+        } catch (OverlappingFileLockException held) { // another process or this process holds the lock
             throw new DemoFailure("another demo is running: wait until it ends");
         } catch (IOException e) {
             throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
@@ -227,7 +227,9 @@ public final class Demo implements AutoCloseable {
         out.println("✓ " + sentence);
     }
 
-    /** Handles Ctrl-C. The main thread must clean up itself, because it could still be creating resources. */
+    /**
+     * On Ctrl-C, interrupts the main thread and waits for it to clean up. Cleaning up here would race with that thread.
+     */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {
             mainThread.interrupt();

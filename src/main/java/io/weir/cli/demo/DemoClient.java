@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The client of the demo. Each line of its output is {@code NAME COUNT}, or the progress of a download. */
 public final class DemoClient {
 
-    /** Small enough for a host with two cores. */
+    /** The number is kept low, so that the demo works on a host with two cores. */
     private static final int PARALLEL_CONNECTIONS = 8;
 
     private static final int TIMEOUT_MS = 5000;
@@ -87,7 +87,10 @@ public final class DemoClient {
         countAnswers(connections, this::request);
     }
 
-    /** Pauses halfway until {@code gate} reaches end of file, so that the download outlasts even a slow restart. */
+    /**
+     * Downloads test data and verifies it. The download pauses halfway until {@code gate} reaches end of file, which
+     * gives the demo time to restart Weir.
+     */
     void download(long bytes, long bytesPerSecond, InputStream gate) throws IOException {
         CRC32C checksum = new CRC32C();
         long received = 0;
@@ -141,7 +144,9 @@ public final class DemoClient {
         }
     }
 
-    /** Also verifies full NAT: the server must have seen the VIP as the source address. */
+    /**
+     * Extracts the server's name from its answer, and verifies that the server saw the VIP as the source (full NAT).
+     */
     private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();

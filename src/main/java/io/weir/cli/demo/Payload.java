@@ -16,7 +16,7 @@ final class Payload {
         random.nextBytes(chunk);
     }
 
-    /** Rounds {@code bytes} up to whole chunks. */
+    /** Returns the expected checksum of a download of this size. The size is rounded up to whole chunks. */
     static long checksum(long bytes) {
         CRC32C checksum = new CRC32C();
         Payload payload = new Payload();

@@ -21,13 +21,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A target of a proxy.
+ * A target of a proxy. The three endpoints differ only if the target has no configured port.
  *
- * @param configured the address and port as configured, which identify the target in the admin API
- * @param endpoint the address and port to which {@code weir doctor} connects from this host's own address. If the
- *     target has no configured port, the port is the health check's, or else the listener's
- * @param forClients the address and port to which clients are forwarded. If the target has no configured port, the port
- *     is the listener's
+ * @param configured the target as configured; this is its ID in the admin API
+ * @param endpoint where {@code weir doctor} connects; the default port is the health check's, or else the listener's
+ * @param forClients where clients are forwarded; the default port is the listener's
  */
 record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 
@@ -64,7 +62,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** The caller must first send the backend a packet, so that the kernel tries to resolve its MAC address. */
+    /** Reports a problem if the kernel could not resolve the backend's MAC address. Send the backend a packet first. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -138,7 +138,9 @@ public final class BackendChecks {
         return findings;
     }
 
-    /** Returns the MAC addresses of other hosts that claim an address. An ARP probe changes no cache (RFC 5227). */
+    /**
+     * Returns the MAC addresses that answer an ARP probe for the address. Probes leave ARP caches intact (RFC 5227).
+     */
     private static Set<Long> probe(String link, IpAddress address) {
         Set<Long> macs = new HashSet<>();
         try (PacketTap tap =

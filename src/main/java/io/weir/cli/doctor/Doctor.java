@@ -120,7 +120,7 @@ public final class Doctor {
             check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
         }
-        // Read the addresses only now. The checks above take seconds, in which a failover may have moved the VIPs.
+        // Read the host's addresses after the slow checks above, because a failover may have moved the VIPs meanwhile.
         VipChecks vips = new VipChecks(desired, network.addresses());
         if (isPrivileged) {
             check("keepalived", () -> vips.keepalived(Vrrp.of(desired)));
@@ -158,7 +158,8 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // Weir's service user may read key files that this user cannot. Skip the key file checks in that case.
+        // Skip the key file checks if the current user cannot read the files. The service may still be able to read
+        // them.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));

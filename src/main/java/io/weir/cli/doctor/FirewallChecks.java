@@ -29,7 +29,7 @@ final class FirewallChecks {
                 .toList();
     }
 
-    /** A VRRP instance sends its adverts in the IP version of its first VIP. */
+    /** Checks that the firewall accepts VRRP adverts. Each instance uses IPv4 or IPv6, depending on its first VIP. */
     List<Finding> adverts(KeepalivedFile file) {
         List<Finding> findings = new ArrayList<>();
         file.interfaces()
@@ -41,7 +41,9 @@ final class FirewallChecks {
         return findings;
     }
 
-    /** Assumes that the BFD routers are attached to the listeners' interfaces. */
+    /**
+     * Checks that the firewall accepts BFD packets on the listening interfaces, where the routers are assumed to be.
+     */
     List<Finding> bfd(Desired desired) {
         return HostListeners.interfaces(desired).stream()
                 .flatMap(name -> Stream.of(Family.values()).flatMap(family -> obstacles.ofBfd(name, family).stream()))

@@ -64,7 +64,7 @@ public final class HostRequirements {
         return desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream());
     }
 
-    /** A VRRP backup never runs the {@code :address-hook}, so a missing program would go unnoticed until a failover. */
+    /** Checks that the {@code :address-hook} program is executable. A VRRP backup would find out only at a failover. */
     static List<Finding> addressHook(Settings settings) {
         return settings.addressHook().map(settings.commands()::get).stream()
                 .map(words -> Path.of(words.getFirst()))
@@ -129,7 +129,7 @@ public final class HostRequirements {
         return refused;
     }
 
-    /** Weir refuses to write a file if other users could replace it. */
+    /** Returns an error for each output file that other users could replace. Weir refuses to write such files. */
     private static List<String> replaceable(Settings settings) {
         List<String> found = new ArrayList<>();
         Stream.concat(Stream.of(settings.pinPath()), ServiceChecks.writtenFiles(settings.control(), _ -> true))

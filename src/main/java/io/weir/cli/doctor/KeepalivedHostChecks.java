@@ -25,16 +25,18 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches a command that executes a script in /usr/libexec/keepalived. SELinux runs only these scripts unconfined.
-     * Other scripts stay in keepalived's SELinux domain, where they cannot read the BPF file system.
+     * Matches a command that executes a script in /usr/libexec/keepalived. SELinux lets keepalived's scripts read the
+     * BPF file system only if they are in that directory.
      *
-     * <p>The command "sh SCRIPT" does not match. It executes the shell, which only reads the script.
+     * <p>"sh SCRIPT" does not match, because SELinux then sees the shell as the executed program.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Only Weir's packages install the scripts for keepalived, so other installations may lack them. */
+    /**
+     * Reports Weir scripts that keepalived.conf names but this host lacks. Only Weir's packages install the scripts.
+     */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())
@@ -63,14 +65,14 @@ record KeepalivedHostChecks(Path root) {
         return findings;
     }
 
-    /** The directory 400 holds the modules with the default priority of semodule(8). */
+    /** Whether Weir's SELinux module is installed. The 400 in the path is the default priority of semodule(8). */
     private boolean hasModule() {
         return Optional.ofNullable(root.resolve("var/lib/selinux").toFile().listFiles()).stream()
                 .flatMap(Stream::of)
                 .anyMatch(policy -> new File(policy, "active/modules/400/" + MODULE).exists());
     }
 
-    /** The script {@code weir-vips} announces VIPs with arping and perl, which minimal systems lack. */
+    /** Checks that arping and perl are installed, because the script {@code weir-vips} needs them to announce VIPs. */
     List<Finding> announcementTools(KeepalivedFile file, Desired desired) {
         return desired.proxies().stream()
                 .filter(_ -> file.followsWeir())

@@ -31,7 +31,10 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
     private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
-    /** Never advises Address= for an address of keepalived, because only the VRRP master may have that address. */
+    /**
+     * Reports an address that systemd-networkd would remove. If keepalived manages the address, the suggested fix is
+     * KeepConfiguration=yes, because Address= would add the address on the VRRP backup too.
+     */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         String remedy = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
         return networkFile(interfaceName)

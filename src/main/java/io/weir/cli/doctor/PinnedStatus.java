@@ -52,7 +52,7 @@ public final class PinnedStatus {
                 .forEach((reason, packets) ->
                         verdicts.add(new VerdictView(reason.verdict().text(), reason.text(), packets)));
         List<ListenerView> listeners = new ArrayList<>();
-        Map<Integer, List<String>> sniListeners = new TreeMap<>(); // the addresses by proxy number
+        Map<Integer, List<String>> sniListeners = new TreeMap<>(); // maps a proxy's number to its listeners
         ranges(image.services()).forEach((key, ports) -> {
             Service service = Objects.requireNonNull(image.services().get(key));
             String address = place(key, elsewhere.isEmpty()) + ":" + ports;
@@ -77,7 +77,7 @@ public final class PinnedStatus {
                 elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
     }
 
-    /** Needs the configuration that the node has saved. A node deletes that file when it stops cleanly. */
+    /** Lists the host settings that block traffic. Empty if there is no saved configuration, as after a clean stop. */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
@@ -109,7 +109,10 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** The BPF map stores a port range as several blocks. This method joins them under the first block's key. */
+    /**
+     * Rebuilds each listener's port range, which the BPF map splits into several entries. The result maps the key of
+     * the first entry to the whole range.
+     */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
@@ -156,7 +159,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        // A target can be in both the IPv4 and the IPv6 table. Keep only one share, because the sum could exceed 100%.
+        // Overwrite instead of adding: for a target in both the IPv4 and the IPv6 table, the sum could exceed 100%.
         shares.putAll(ofFamily);
     }
 

@@ -47,7 +47,7 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
      */
     private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
-    /** Skips the backends that run on this host. */
+    /** Checks the return route of each backend, except for backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
         List<Trial> trials = backends.stream()
                 .flatMap(backend -> network.interfaceTo(backend.endpoint()).map(via -> trial(backend, via)).stream())
@@ -126,7 +126,10 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
         return mayBeIntended ? warning(text) : problem(text);
     }
 
-    /** A reply is translated if it arrives on the backend's interface, or where the proxy does not listen. */
+    /**
+     * Whether a backend's reply arrived where Weir can translate it. The interface must either lead to the backend, or
+     * not be one of the proxy's listening interfaces.
+     */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();
         return arrivedOn.contains(trial.via()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));

@@ -25,7 +25,7 @@ final class Sandbox {
     private final ServiceChecks.Commands commands;
     private final String user;
 
-    /** Only root can switch to the service's user to test its access. */
+    /** Whether we can test file access as the service's user, which requires root. */
     private final boolean canSwitchUser;
 
     /** @param properties looks up a property of the unit, including the operator's drop-ins */
@@ -88,7 +88,7 @@ final class Sandbox {
                 .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
     }
 
-    /** See proc_net(5) for the columns. */
+    /** Returns the UIDs that own listening TCP sockets on this port. proc_net(5) describes the file format. */
     private static List<String> listeningUserIds(int port) {
         String suffix = String.format(Locale.ROOT, ":%04X", port);
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")

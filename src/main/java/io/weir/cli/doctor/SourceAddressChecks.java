@@ -31,7 +31,10 @@ import java.util.Set;
  */
 final class SourceAddressChecks {
 
-    /** The maximum number of attempts to get a local port that is not also the port of a Weir listener. */
+    /**
+     * The maximum number of attempts to bind a test socket. An attempt fails if the kernel picks a port on which Weir
+     * listens.
+     */
     private static final int PORT_ATTEMPTS = 32;
 
     private final Desired desired;
@@ -89,14 +92,14 @@ final class SourceAddressChecks {
                 if (!hasListener(source, socket.getLocalPort())) {
                     return Reachability.of(target, socket);
                 }
-            } catch (IOException unbound) { // for example, the address has just moved to the peer
+            } catch (IOException unbound) { // for example, a failover has just removed the source address
                 break;
             }
         }
         return Optional.empty();
     }
 
-    /** A test must not connect from a listener's address and port, or Weir would take the reply for client traffic. */
+    /** Whether Weir listens on this address and port. If so, replies to a test socket there would be load-balanced. */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

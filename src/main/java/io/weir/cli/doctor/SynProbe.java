@@ -28,8 +28,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     private static final Duration ROUND = Duration.ofMillis(500);
 
     /**
-     * Addresses and ports must match exactly. So a reply does not match if this host has applied source NAT to the
-     * probe. Such a reply would say nothing about the backend's route to the client.
+     * Whether the packet is the reply to this probe. A reply to a source-NATed probe deliberately does not match,
+     * because it would not test the backend's route to the client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

@@ -48,7 +48,7 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /** An unhealthy target is only a warning. DataPathChecks reports a problem if a pool has no usable target. */
+    /** Creates a warning for one unhealthy target. DataPathChecks handles the worse case that no target is usable. */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

@@ -41,7 +41,9 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Enough polls for the kernel to resend its ARP request once. */
+    /**
+     * The number of polls for an ARP reply. The total wait is long enough for the kernel to resend its request once.
+     */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -60,7 +62,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // If a notify FIFO is configured, the method keepalived() runs this check instead.
+                // Check whether systemd-networkd would remove the VIP. With a notify FIFO, the method keepalived()
+                // checks this.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -164,7 +167,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         findings.addAll(new FirewallChecks().adverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
-        // If keepalived's process is not visible, we are in a container and cannot see the host's tools either.
+        // Check the scripts and tools only if keepalived's process is visible. A container hides both the process and
+        // the host's files.
         if (process.isPresent()) {
             findings.addAll(KEEPALIVED_HOST.missingScripts(file));
             findings.addAll(KEEPALIVED_HOST.announcementTools(file, desired));
@@ -178,7 +182,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /** Checks a keepalived that manages the VIPs without a notify FIFO, as is common after a manual migration. */
+    /** Checks keepalived.conf when Weir has no notify FIFO configured, as is common after a manual migration. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());

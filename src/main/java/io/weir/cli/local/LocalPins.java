@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // Check for VIPs before taking the lock. If a node is running, the lock's error says to stop the node, but
-            // the operator must move the VIPs away first.
+            // If a node is running, check for VIPs before trying its lock. The user must be told to move the VIPs
+            // before being told to stop the node.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

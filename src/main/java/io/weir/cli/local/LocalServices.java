@@ -112,7 +112,9 @@ public final class LocalServices implements CommandServices {
         }
     }
 
-    /** Like {@link #check}, but does not throw if the configuration is too large. The doctor can then continue. */
+    /**
+     * Loads the configuration for {@code weir doctor}. A capacity error is returned in the result instead of thrown.
+     */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> nextStart(file));
         return TrialPlan.shortage(read.desired()).map(read::withShortage).orElseGet(() -> withHostNameWarnings(read));

@@ -56,10 +56,10 @@ public final class ConnectionPrinter {
             this.width = heading.length();
         }
 
-        /** Also widens the column to fit the text. */
+        /** Returns this column's text for a row, and widens the column if the text does not fit. */
         String textOf(ConnectionView row) {
             String value = cell.apply(row);
-            if (!value.equals(lastCell)) { // most cells repeat the cell above them
+            if (!value.equals(lastCell)) { // reuse the previous row's text if the value is the same
                 lastCell = value;
                 lastText = ControlCharacters.replaceAll(value);
                 width = Math.max(width, value.length());

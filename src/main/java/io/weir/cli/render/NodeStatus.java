@@ -57,8 +57,8 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
     }
 
     /**
-     * Requests the status as JSON. The result has the fields of {@link io.weir.cli.StatusView}, plus those of the admin
-     * API. The responses are not converted to Java records, because that would lose any fields that a newer node adds.
+     * Returns the output of {@code weir status --json}. The admin API's responses are kept as raw JSON, so that fields
+     * added by newer Weir versions are not lost.
      */
     public static ObjectNode json(NodeClient client) {
         Supplier<JsonNode> health = client.getAsync("health", CliJson::tree);
@@ -73,7 +73,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         json.set("drains", client.get("drains"));
         json.putArray("failures").addAll(traffic.get().failures());
         json.set("verdicts", node.remove("verdicts"));
-        json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // older nodes omit it
+        json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // absent in old versions
         json.set("obstacles", node.remove("obstacles"));
         json.set("outages", node.has("outages") ? node.remove("outages") : json.arrayNode());
         json.set("node", node);
@@ -117,7 +117,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Peers that shut down cleanly cause no other warning.
+        // Warn if this node is alone. The warnings above do not cover peers that shut down cleanly.
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");

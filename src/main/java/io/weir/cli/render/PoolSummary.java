@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Requests {@code GET pools}. An older node lacks that path, so the summary is then built from other responses. */
+/** Fetches the summary of all pools. For older nodes without {@code GET pools}, it combines other API responses. */
 final class PoolSummary {
 
     private PoolSummary() {}

@@ -15,7 +15,7 @@ public final class Table {
     /** The usual width of a terminal. */
     public static final int WIDTH = 80;
 
-    /** In a narrower column, each wrapped line would hold only one word. */
+    /** The minimum width of a column with wrapped text. A narrower column would fit only one word per line. */
     private static final int MIN_TEXT_WIDTH = 24;
 
     private static final int COLUMN_GAP = 2;
@@ -124,7 +124,7 @@ public final class Table {
         return width;
     }
 
-    /** Empty cells and dashes stand for missing numbers. */
+    /** Whether a column contains only numbers, ignoring empty cells and dashes. */
     private boolean isNumeric(int column) {
         boolean hasNumber = false;
         for (String[] row : rows.subList(1, rows.size())) {

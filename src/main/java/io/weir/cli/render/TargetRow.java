@@ -39,10 +39,11 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     /** One proxy in the response of {@code GET health}. It has only the fields that commands print. */
     private record ProxyHealth(String proxyName, List<TargetHealthView> targets) {}
 
-    /** Like {@link ProxyHealth}, but the targets stay JSON. */
     private record RawHealth(String proxyName, List<JsonNode> targets) {}
 
-    /** The response of {@code GET traffic}. The parts that {@code --json} prints stay JSON. */
+    /**
+     * The response of {@code GET traffic}. Counters and failures are kept as raw JSON for the {@code --json} output.
+     */
     record RawTraffic(List<RawCounters> targets, List<JsonNode> failures) {}
 
     record RawCounters(@JsonUnwrapped Key key, JsonNode opened, JsonNode volume) {}
@@ -51,7 +52,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
         return new Key(proxyName, health.targetId());
     }
 
-    /** Flattens {@code GET health} into one row per target. The rows stay JSON, to keep a newer node's fields. */
+    /** Flattens the response of {@code GET health} into one JSON object per target. Unknown fields are preserved. */
     public static JsonNode json(Iterable<JsonNode> health) {
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
         for (JsonNode json : health) {

@@ -47,7 +47,7 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** Returns a constant's name in the admin API. Null means that a newer node has sent an unknown constant. */
+    /** Returns an enum constant's name in the admin API. The argument is null if the node sent an unknown constant. */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

@@ -18,7 +18,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     /** The lines of a page besides the target rows: 3 header lines, the table heading, and the line "and N more". */
     private static final int OTHER_LINES = 5;
 
-    /** A target gets one row per proxy, even if several routes use it. */
+    /** Computes the traffic rates between two samples, with one row for each pair of proxy and target. */
     public static TopFrame between(List<TargetRow> targets, TrafficCounters before, TrafficCounters now) {
         double seconds = Math.max(1, now.nanos() - before.nanos()) / 1e9;
         Map<TargetRow.Key, TopRow> rows = LinkedHashMap.newLinkedHashMap(targets.size());

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 final class NetworkdDropIns {
 
-    /** Matches a drop-in's path, relative to /etc. The name is not weir.conf, because operators use that name. */
+    /** Matches the paths of the generated drop-ins, relative to /etc. The name weir.conf is left free for operators. */
     static final String PATHS = "systemd/(?:network/[^/ ]+\\.network|networkd\\.conf)\\.d/weir-setup\\.conf";
 
     private static final String NAME = "weir-setup.conf";
@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** The drop-ins of an earlier setup start out empty, so that networkd forgets the addresses in them. */
+    /** Plans to clear the drop-in files of any earlier setup, so that networkd stops adding the old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -46,7 +46,7 @@ final class NetworkdDropIns {
                 .forEach(file -> files.put(file, HEADER));
     }
 
-    /** Tells networkd to keep keepalived's addresses, but not to add them: only the VRRP master may have them. */
+    /** Tells networkd not to remove the VIPs that keepalived adds. */
     void keepAddressesOf(String keepalivedConf) {
         Set<String> interfaces = new LinkedHashSet<>();
         for (String line : keepalivedConf.lines().toList()) {
@@ -69,7 +69,7 @@ final class NetworkdDropIns {
         }
     }
 
-    /** Weir adds kernel routes to tell BIRD which VIPs to announce. By default, networkd would remove them. */
+    /** Tells networkd not to remove Weir's kernel routes. BIRD reads these routes to learn which VIPs to announce. */
     void keepRoutes() {
         if (Files.exists(networkd.root().resolve("run/systemd/netif/state"))) {
             files.put(etc.resolve("systemd/networkd.conf.d/" + NAME), HEADER + "[Network]\nManageForeignRoutes=no\n");

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files that {@code weir setup} creates or replaces. */
 public final class SetupFiles {
 
     private static final int KEY_BYTES = 32;
@@ -96,7 +95,7 @@ public final class SetupFiles {
         dropIns.keepAddressesOf(text);
     }
 
-    /** Plans a new keyring if there is none. If root has copied one here, the service may still need read access. */
+    /** Plans to create the keyring file if it is missing, or to give the service read access to an existing one. */
     public void addKeyring(String serviceGroup) {
         needsKey = !Files.exists(keyring);
         try {
@@ -153,7 +152,7 @@ public final class SetupFiles {
         }
     }
 
-    /** A backend's address must not be a source address, or the VRRP master would answer ARP in its place. */
+    /** Returns an error for each source NAT address that belongs to a backend, as that would be an address conflict. */
     private Stream<String> sourcesOfBackends(Desired desired) {
         if (!servesImportedFile()) {
             return Stream.empty();
@@ -166,7 +165,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** Whether Weir will run the imported file. A host that joins a cluster may get another configuration. */
+    /** Whether Weir will run the configuration imported from the old load balancer. False when joining a cluster. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }

@@ -70,7 +70,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    /** Probes the address, because the neighbour cache may still list a VIP that no host has any more. */
+    /** Whether another host answers ARP or NDP for the address. A cached entry is probed again, as it may be stale. */
     @Override
     public boolean isAnswered(IpAddress address, String interfaceName) {
         int index = NetworkInterfaces.index(interfaceName).orElse(0);
@@ -135,7 +135,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Weir normally refuses to write into another user's directory, but on Debian the user bird owns /etc/bird. */
+    /** Whether this is BIRD's own directory, as on Debian. Weir may write there although another user owns it. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
@@ -236,7 +236,7 @@ public final class SetupHost implements Network {
             action.run();
         } catch (IOException e) {
             String error = "cannot write " + file + ": " + Objects.requireNonNullElse(e.getMessage(), e.toString());
-            // Java has no exception type for ENOSPC.
+            // Detect a full disk from the free space, because Java has no exception type for ENOSPC.
             boolean isDiskFull = OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
             String advice = isDiskFull ? "free some disk space" : "run it as root";
             throw CommandFailure.failed(error + "; " + advice + ", or choose another directory with --etc", e);

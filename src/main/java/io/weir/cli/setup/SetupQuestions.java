@@ -133,8 +133,8 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Several of the user's answers may have caused the error. Repeat the first of those questions. If the same
-            // error occurs again, repeat the second question, and so on.
+            // Ask again for one of the answers that may have caused the error. Each time the same error recurs, move on
+            // to the next of these answers.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -163,7 +163,10 @@ public final class SetupQuestions {
         return options.getOrDefault(part, List.of()).isEmpty();
     }
 
-    /** The user may correct any earlier answer. A user who was prompted may also correct the detected interface. */
+    /**
+     * Whether setup may prompt for a corrected value. This is allowed for values that were entered at a prompt. In an
+     * interactive run, it is also allowed for the auto-detected interface.
+     */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
@@ -239,7 +242,7 @@ public final class SetupQuestions {
         return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
     }
 
-    /** A prefix length gets its own error message, because users paste addresses from {@code ip address}. */
+    /** Parses an IP address. The form 10.0.0.1/24 gets a specific error, as users paste it from {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

@@ -26,7 +26,10 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** The only files that {@code --undo} may touch. It runs as root, so this limits the harm of a forged record. */
+    /**
+     * Matches the files that {@code weir setup --undo} may change. The undo runs as root, so it must not trust
+     * arbitrary paths in the setup record.
+     */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|(?:bird/)?bird\\.conf|"
                     + NetworkdDropIns.PATHS + ")";

@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code weir setup --undo}, which restores the files and services listed in a {@link SetupRecord}. It stops
- * keepalived and BIRD first and starts them last, so that a peer holds the VIPs in the meantime. It also renames the
- * node's stored state, which would otherwise override the next setup.
+ * Implements {@code weir setup --undo}, which restores the files and services listed in a {@link SetupRecord}.
+ * keepalived and BIRD are stopped during the undo, so that a peer takes over the VIPs. The node's state files are
+ * renamed, so that they do not override a later setup.
  */
 public final class SetupUndo {
 
@@ -69,7 +69,7 @@ public final class SetupUndo {
                 stale.addAll(files.services());
             }
         });
-        // The stored VRRP roles belong to the current keepalived.conf. keepalived reports new ones when it starts.
+        // If keepalived.conf is restored, discard the stored VRRP roles. keepalived reports new roles when it starts.
         if (record.copies().containsKey(fileOf("keepalived"))) {
             stale.add(files.roles());
         }
@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // The undo does not touch a keepalived.conf that setup did not write. Its check "weir-ready" succeeds even if
-        // Weir has no proxies, so this host could take VIPs that nothing serves.
+        // Warn if the operator's own keepalived.conf tracks Weir. The undo leaves that file in place, so this host
+        // could take the VIPs even if Weir has no proxies.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -199,8 +199,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file by renaming its backup. A rename keeps the owner and permissions. Unlike a write, it does not
-     * follow symlinks. That matters because BIRD's unprivileged user could plant a symlink in BIRD's directory.
+     * Restores a file by renaming its backup, which keeps the owner and permissions. A rename is also safe from symlink
+     * attacks by BIRD's unprivileged user.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

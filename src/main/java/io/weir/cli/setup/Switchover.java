@@ -54,7 +54,10 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** Throws {@link CommandFailure} unless the addresses are free and can move with the VIPs. Returns warnings. */
+    /**
+     * Checks that the source NAT addresses are unused and can fail over with the VIPs. Returns warnings, and throws
+     * {@link CommandFailure} for errors.
+     */
     public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
         sources.forEach(source -> requireMovable(source, peer));
         List<IpAddress> taken = sources.stream()
@@ -62,8 +65,8 @@ public final class Switchover {
                 .filter(network::isTaken)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // A peer that already runs Weir may hold the source addresses, because they move with the VIPs. Otherwise an
-        // address that is in use is an error.
+        // Reject a source address that another host uses, unless the peer already runs Weir. In that case the peer may
+        // rightly hold the address as the VRRP master.
         if (!taken.isEmpty()
                 && !(peer.isPresent() && network.accepts(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
@@ -194,7 +197,7 @@ public final class Switchover {
         return steps;
     }
 
-    /** keepalived is stopped first, so that a peer holds the VIPs during the switch. */
+    /** Returns the commands that switch to Weir. They stop keepalived first, so that a peer takes over the VIPs. */
     private List<String> switchCommands() {
         List<String> commands = new ArrayList<>();
         vrrp.ifPresent(_ -> commands.add("systemctl stop keepalived"));

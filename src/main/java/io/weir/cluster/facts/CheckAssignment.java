@@ -117,13 +117,13 @@ final class CheckAssignment {
         return nodes;
     }
 
-    /** Nodes check at different moments. Returns the longest time that this node needs to see a target recover. */
+    /** Returns the longest time that this node's health checks can take to notice that a target has recovered. */
     long recoveryMs(ProxyTarget target) {
         HealthCheck check = checks.get(target);
         if (check == null) {
             return 0;
         }
-        // A slow check delays the next one, by at most the timeout rounded up to whole intervals.
+        // Compute how many check intervals one check can occupy if it runs until its timeout.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());
@@ -134,7 +134,7 @@ final class CheckAssignment {
         return elsewhere;
     }
 
-    /** Also returns true if this node cannot tell whether the peer checks the target. */
+    /** Returns false only if the peer is known not to run health checks for the target. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodesWithSameChecks();
         return !checks.containsKey(target)

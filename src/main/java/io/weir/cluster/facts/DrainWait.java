@@ -19,15 +19,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Tracks the nodes that a drain must wait for, and how many connections each node has left. Sends this node's
- * connection counts to the peers and receives their counts.
+ * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes.
  *
- * <p>When a node dies or leaves, its connections stay open, but are not counted until another node takes them over. A
- * drain therefore keeps using the absent node's last count until all of that node's flows have been taken over, and for
- * a grace period after that.
+ * <p>If a peer dies or leaves, its last count stays in use until other nodes have taken over its flows, plus a grace
+ * period.
  *
- * <p>A connection is counted twice if its requests and replies pass through different nodes, and for a few seconds
- * after a failover.
+ * <p>A connection is counted twice under asymmetric routing, and for a few seconds after a failover.
  */
 public final class DrainWait {
 
@@ -77,8 +74,8 @@ public final class DrainWait {
     }
 
     /**
-     * After a peer dies, a drain waits at least two counting intervals. This gives the other nodes time to count the
-     * flows that they take over from the peer.
+     * Sets how often connections are counted. After a peer dies, a drain waits at least two such intervals, so that the
+     * counts include the flows taken over from the peer.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -117,7 +114,10 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** If a peer shuts down cleanly, other nodes take over its flows only after {@link Replication#ABSENCE}. */
+    /**
+     * Handles a peer's clean shutdown. Drains wait longer than after a crash, because the takeover of the peer's flows
+     * is delayed by {@link Replication#ABSENCE}.
+     */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }

@@ -4,7 +4,6 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Counts the facts that this node exchanges with its peers, and the frames that it cannot read. */
 final class FactCounters {
 
     long sent;

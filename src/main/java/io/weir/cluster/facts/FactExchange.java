@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** The minimum delay between re-enabling health sharing and resending failed check results to the peers. */
+    /** When health sharing is turned on, this node waits at least this long before it resends failed check results. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -77,11 +77,10 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the target state that was saved before a restart. The state keeps its original timestamps, so any newer
-     * change on a peer overrides it. Call this method before any other. The engine receives the restored state when
-     * {@link #configured} is first called.
+     * Restores the target state that was saved before a restart. Newer changes on peers override this state. Call this
+     * method first; the state takes effect at the first call of {@link #configured}.
      *
-     * @param draining the peers that may have connections to a draining target. The drain waits for them to rejoin
+     * @param draining the peers that unfinished drains must wait for
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -97,7 +96,7 @@ public final class FactExchange {
         drains.restore(draining, conditions, clock.now());
     }
 
-    /** Health is not saved across a restart, because the targets are checked again. */
+    /** Returns the target state to save across a restart. Health is left out, because the targets are checked again. */
     public Map<FactKey, SharedFact> persistentFacts() {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
@@ -126,10 +125,10 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(current); // tell the engine the cluster's state, which may differ from the local decisions
+        learned(current); // apply the cluster-wide state locally; it may overrule this node's decisions
     }
 
-    /** An empty value removes the operator's health override of that target. */
+    /** Shares the operator's health overrides with the peers. An empty Optional removes a target's override. */
     public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
         if (!shared.contains(Kind.FORCED)) {
             return;
@@ -141,7 +140,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // also tell the local engine, whose queue may still hold older overrides
+        learned(facts); // apply the overrides locally too, so that they supersede older queued ones
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -180,8 +179,8 @@ public final class FactExchange {
     }
 
     /**
-     * Sets which kinds of target state are shared. If sharing of a kind stops, this node and its peers discard each
-     * other's state of that kind.
+     * Sets which kinds of target state are shared, such as health or drains. When a kind is turned off, the state
+     * already exchanged for it is discarded.
      *
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
@@ -278,7 +277,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // The peers have now learned that this node shares health again. Until now, they ignored its results.
+            // Resend the failed check results. The peers ignored them until they learned that this node shares health
+            // again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

@@ -26,22 +26,21 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state, as it is sent to a peer. The state expires some time after the last
-     * node has removed the target from its configuration.
+     * A target's health, circuit or drain state, with an age that determines when the state expires.
      *
-     * @param ageMs how long the target has been missing from all known configurations; 0 if the target is configured on
-     *     the sender
+     * @param ageMs the time since the target was last known to be configured on any node; 0 if the sender has the
+     *     target
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * Starts a synchronization.
+     * Starts a synchronization of target state.
      *
-     * @param kinds the kinds of facts that the sender shares
-     * @param checks a hash of the sender's health check configuration. Nodes with equal hashes divide the checks among
-     *     themselves. It is 0 if the sender runs all checks itself
-     * @param unconfirmed facts about targets that are not configured on the sender. The sender will soon delete them.
-     *     To prevent that, a receiver that still has such a target sends the fact back
+     * @param kinds the kinds of state that the sender shares
+     * @param checks a hash of the sender's health check configuration; 0 if the sender runs all checks itself. Nodes
+     *     with equal hashes divide the checks among themselves
+     * @param unconfirmed the entries that are about to expire on the sender. The receiver renews an entry by sending it
+     *     back, if the target is in the receiver's configuration
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -67,7 +66,7 @@ sealed interface FactFrame {
      */
     record Done(long checks) implements FactFrame {}
 
-    /** Reports those of the sender's health check results that contradict the cluster-wide health status. */
+    /** The sender's health check results that contradict the cluster-wide health status. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     record Counts(List<Count> counts) implements FactFrame {}

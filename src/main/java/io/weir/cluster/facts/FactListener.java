@@ -14,7 +14,7 @@ public interface FactListener extends LocalChecks {
     /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
     void learned(Map<FactKey, SharedFact> facts);
 
-    /** Reports the peers that must have no connection to a target before its drain completes. */
+    /** Reports the peers that take part in drains. A drain waits for the connections on all of these peers to end. */
     void participants(Set<NodeId> peers);
 
     /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */

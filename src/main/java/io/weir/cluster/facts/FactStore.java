@@ -14,14 +14,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores facts: the health, circuit breaker and drain state of targets, which the nodes share. A fact never expires
- * while its target is configured on this node. Facts about other targets are kept for a while, because a peer with a
- * newer or older configuration may have these targets.
+ * Stores facts: the health, circuit breaker and drain state of targets, which the nodes share. Targets that only peers
+ * have configured are included.
  *
- * <p>A fact starts to age when no node is known to have the target configured. The limits are multiples of the interval
- * between two synchronizations with a peer ({@code :push-pull-interval-ms}). Nodes stop sending the fact after 6
- * intervals, and delete it after 12, when no peer sends it any more. So a drained target that is removed and added
- * again within 12 intervals is still drained.
+ * <p>A fact expires once its target is missing from all known configurations. Nodes stop sending the fact after 6
+ * synchronization intervals ({@code :push-pull-interval-ms}), and delete it after 12. So a drained target is still
+ * drained if it is added again within 12 intervals.
  */
 final class FactStore {
 
@@ -110,7 +108,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** Returns the stored facts about the targets that were not configured before. */
+    /** Sets the configured targets. Returns any shared state that is already stored for the newly added targets. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
@@ -142,7 +140,10 @@ final class FactStore {
         }
     }
 
-    /** Lists the entries that will be deleted unless a peer confirms that it still has their targets configured. */
+    /**
+     * Lists the entries that are about to expire. An entry is kept if a peer confirms that the target is still
+     * configured.
+     */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

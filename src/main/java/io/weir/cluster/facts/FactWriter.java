@@ -45,7 +45,7 @@ record FactWriter(ByteBuffer out) {
 
     static final int MAX_TEXT_BYTES = 240;
 
-    /** Has room for 64-byte names, an address, two timestamps and an error text. */
+    /** An upper bound on an encoded entry, which holds 64-byte names, an address, two timestamps and an error text. */
     private static final int MAX_ENTRY_BYTES = 800;
 
     private static final int HEAD = 4;
@@ -216,7 +216,9 @@ record FactWriter(ByteBuffer out) {
         out.put((byte) bits);
     }
 
-    /** The sender of a text must store this shortened form too, so that all nodes have the same value. */
+    /**
+     * Cuts a text to one line that fits in a frame. The sender must store the cut text too, so that all nodes agree.
+     */
     static String shortened(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");
         while (line.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {

@@ -14,15 +14,13 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which health reports this node trusts.
+ * Decides which health reports this node trusts. An operator's reports are always trusted.
  *
- * <p>A peer that reports a target as unhealthy must later report its recovery. The peer cannot do so if it has died or
- * no longer checks the target. Its report is then untrusted, and any node that finds the target healthy may replace it.
- * An operator's reports are always trusted.
+ * <p>A peer's "unhealthy" report becomes untrusted when the peer dies or stops checking the target, because the peer
+ * would never report a recovery. Any node may replace an untrusted report.
  *
- * <p>Peers that run an older Weir version do not apply these rules. An older peer accepts the latest check result,
- * whichever node sent it. If a failed check opens a circuit breaker on an older peer, that peer also shares the open
- * circuit with the cluster.
+ * <p>Older Weir versions always accept the latest check result. They also notify their peers when a failed check opens
+ * a circuit breaker.
  */
 final class HealthTrust {
 
@@ -44,7 +42,7 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Returns whether the hash of the health check configuration has changed. */
+    /** Applies the settings, and returns whether the hash of the health check configuration has changed. */
     boolean configure(Sync sync) {
         isHealthShared = sync.health();
         return assignment.setCheckers(sync.checkers());
@@ -60,7 +58,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Removes the peers' health overrides, and requests a new local check of each target whose health was shared. */
+    /** Stops using health data from peers: drops their manual overrides, and checks the targets again locally. */
     void stopSharing() {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -98,8 +96,8 @@ final class HealthTrust {
     }
 
     /**
-     * If a peer reports that a target has failed, this node's own "healthy" result may be outdated and is discarded.
-     * The engine then requests a new check. The peer's report is overruled only if the new check passes.
+     * Discards this node's "healthy" result for each target that a peer reports as failed. Only a new check may
+     * overrule the peer.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -53,10 +53,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Converts a decision to a fact for the peers. Returns empty if there is nothing to send.
+     * Converts a local decision about a target to an update for the peers. Returns empty if there is nothing to send.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to send a successful check of a target that has no health report in the cluster yet
+     * @param reportsHealthy whether to send "healthy" if no node has reported on the target yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -84,10 +84,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a check result, and returns whether to send it. A success replaces a trusted failure report only if this
-     * node has seen the target recover. So a newly started node cannot overrule a live peer with its first check.
+     * Stores a check result, and returns whether to send it to the peers. To overrule a trusted "unhealthy" report,
+     * this node must have seen the target fail and then recover. The first check after startup is therefore not enough.
      *
-     * @param failure the cluster's current report on the target, if that report says "unhealthy"
+     * @param failure the cluster's "unhealthy" report on the target, or null
      */
     private boolean recordCheck(
             Decision.Checked checked, @Nullable Health failure, BiPredicate<Health, ProxyTarget> isTrusted) {
@@ -102,8 +102,8 @@ final class LocalDecisions {
     }
 
     /**
-     * A target's first "healthy" report is provisional: {@code upheld} is false. A peer's check may have failed at the
-     * same moment. That peer then responds to the provisional report by sending its failure again.
+     * Creates a target's first "healthy" report. The report is provisional, so a peer whose own check has failed will
+     * override it.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
@@ -165,7 +165,10 @@ final class LocalDecisions {
         return drained.timeout().compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : drained.timeout();
     }
 
-    /** Keeps an old "healthy" result from overruling a peer's failure report. Returns the affected targets. */
+    /**
+     * Discards this node's outdated "healthy" results for the given targets. Returns the targets that had such a
+     * result.
+     */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
         discarded.removeIf(target ->
@@ -174,7 +177,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed checks of targets that a peer has provisionally reported as healthy. */
+    /** Returns the failed local checks that contradict a peer's initial "healthy" report. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

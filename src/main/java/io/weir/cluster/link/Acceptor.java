@@ -146,7 +146,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check the session's key again. If the keys changed during the handshake, closeIf() missed this connection.
+        // The cluster's keys may have changed during the handshake, so check that this session is still allowed.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

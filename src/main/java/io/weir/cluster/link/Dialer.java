@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Opens connections to peers, with a time limit. */
 record Dialer(IpAddress bind, LinkContext context) {
 
     static final int HANDSHAKE_TIMEOUT_MILLIS = 2000;
@@ -92,7 +91,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         }
     }
 
-    /** A handshake that was merely too slow is not a rejection. */
+    /** Whether either node rejected the handshake. A timeout does not count. */
     static boolean isRejection(IOException failed) {
         return failed instanceof DeclinedLinkException
                 || (failed instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);

@@ -38,7 +38,7 @@ final class EphemeralKey {
         }
     }
 
-    /** Little-endian, as in RFC 7748. */
+    /** Returns the public key in little-endian byte order (RFC 7748). */
     byte[] publicKey() {
         return Arrays.copyOf(reversed(((XECPublicKey) pair.getPublic()).getU().toByteArray()), BYTES);
     }

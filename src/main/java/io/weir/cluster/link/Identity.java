@@ -55,18 +55,17 @@ public record Identity(
     }
 
     /**
-     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. The two lists
-     * contain hashes of peer names; see {@link #mark}.
+     * A node's readiness for a VIP failover. The lists identify peers by a {@link #mark hash} of their names.
      *
      * @param isOut whether the node is unable to take a VIP
-     * @param owners the peers whose connections are replicated on the node
-     * @param incomplete the live peers whose connections are not yet fully replicated on the node
+     * @param owners the peers that have replicated connections to the node
+     * @param incomplete the live peers that have not finished replicating to the node
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** Older Weir versions limit the size of the identity message. */
+        /** The maximum length of each peer list. Older Weir versions reject a handshake message that is too large. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -107,7 +106,10 @@ public record Identity(
         return capabilities.contains(capability);
     }
 
-    /** {@link LinkKind#CONFIG} has no flag of its own: every node that supports persistence also supports it. */
+    /**
+     * Tests the {@code PERSISTENCE} capability, because every Weir version that has it also accepts {@link
+     * LinkKind#CONFIG} links.
+     */
     public boolean takesConfigLinks() {
         return has(Capability.PERSISTENCE);
     }

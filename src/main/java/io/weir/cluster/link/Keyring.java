@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 public final class Keyring {
 
-    /** A longer keyring suggests that old keys were not removed after key rotations. */
+    /** The keyring's size limit. More keys would suggest that old ones were never removed after a rotation. */
     static final int MAX_KEYS = 8;
 
     private static final int MAX_FILE_BYTES = 64 << 10;
@@ -111,7 +111,7 @@ public final class Keyring {
         return keys.size();
     }
 
-    /** The key ids are safe to log. */
+    /** Returns the key ids, which are safe to log. */
     public Optional<String> names() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
                 .filter(names -> !names.isEmpty());

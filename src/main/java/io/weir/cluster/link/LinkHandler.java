@@ -12,7 +12,7 @@ public interface LinkHandler {
      */
     void frame(LinkKind kind, Identity peer, byte[] frame);
 
-    /** Refused frames are counted and dropped. */
+    /** Whether to accept a frame from this peer. A refused frame is counted and dropped. */
     default boolean accepts(LinkKind kind, Identity peer) {
         return true;
     }
@@ -25,15 +25,17 @@ public interface LinkHandler {
     enum Answer {
         WANTED,
         /**
-         * A known member answered at an address that it does not advertise, such as a VIP. Members are contacted only
-         * at their advertised addresses, so the connection is closed. No error is counted.
+         * A known cluster member answered, but not at its advertised address (for example, at a VIP). The connection is
+         * closed without counting an error.
          */
         MEMBER_ELSEWHERE,
         /** This node dialed one member's address, but a different node answered. */
         WRONG_NODE
     }
 
-    /** Decides whether to keep a connection to an address where no particular node is expected, such as a seed. */
+    /**
+     * Decides whether to keep an outgoing connection. Called if any node may answer, as when dialing a seed address.
+     */
     default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }

@@ -138,18 +138,18 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes the connections to and from a dead node. Links that were opened by {@link #keep} are not closed. */
+    /** Closes the connections to and from a dead node, except for persistent outgoing links (see {@link #keep}). */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.closeIf(session -> session.peer().boot().equals(boot));
         closeOnDemand((route, _) -> route.destination().address().equals(address));
     }
 
-    /** Empty if the last connection to the address succeeded, or if there was no recent attempt. */
+    /** Returns why the last connection attempt failed; empty if it succeeded or there was no recent attempt. */
     public Optional<String> failure(PeerAddress address) {
         return controlLink(address).flatMap(OutgoingLink::failure);
     }
 
-    /** An address is not unavailable while the first connection attempt is running, or if the peer is merely slow. */
+    /** Whether the last attempt to connect to the address failed. A slow handshake does not count as a failure. */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();
     }

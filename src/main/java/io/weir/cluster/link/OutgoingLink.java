@@ -23,7 +23,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** The value is arbitrary, because an idle link simply waits again. */
+    /** How long an idle link waits for a frame. The value is arbitrary, because the wait runs in a loop. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;
@@ -86,7 +86,7 @@ public final class OutgoingLink implements AutoCloseable {
         return current.map(DialedConnection::session);
     }
 
-    /** Empty if the link is up or has never tried to connect. */
+    /** Returns the last connection error; empty if the link is up or has never tried to connect. */
     Optional<String> failure() {
         return failure;
     }
@@ -163,8 +163,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(broken);
                 failure = Optional.of(reason);
-                // A stopped peer counts as unavailable, but a slow peer does not. A TCP proxy accepts the connection in
-                // either case. If the peer is stopped, the proxy closes the connection before the handshake timeout.
+                // A TCP proxy in front of a stopped peer accepts the connection and then closes it. So an early close
+                // also marks the peer as unavailable. A handshake timeout does not, because the peer may just be slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(reason);

@@ -15,7 +15,10 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
         ACCEPTED,
         /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
-        /** The caller's protocol version is too old. Version 1 lacks this code, and reports an unknown version. */
+        /**
+         * The caller's protocol version is too old. A version 1 caller does not know this code, and reports "unknown
+         * version".
+         */
         TOO_OLD
     }
 

@@ -27,7 +27,6 @@ public final class TestHandshake {
     /** The handshake succeeded. {@code hasFirstKey} is true if the called node knows the first key in our keyring. */
     public record Answered(Identity node, boolean hasFirstKey) implements Result {}
 
-    /** The handshake failed. {@code why} describes the problem, with advice for the operator. */
     public record Refused(LinkRefusal refusal, String why) implements Result {}
 
     public record Unreachable(String why) implements Result {}
@@ -57,7 +56,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // Advertise the tested node's own address. If that node learned this host's address, it would connect back.
+        // Send the remote node's address in place of ours, so that the remote node does not connect back to this host.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         var in = new BufferedInputStream(socket.getInputStream());

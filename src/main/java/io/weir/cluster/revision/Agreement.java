@@ -31,7 +31,7 @@ public final class Agreement {
     private static final long STATUS_EVERY_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
-    /** How long to wait for a live peer that does not answer. Dead peers are detected much earlier. */
+    /** How long to wait for an answer from a peer that is still a live cluster member. */
     private static final long TIMEOUT_MS = 30_000;
 
     public interface Peers {
@@ -58,13 +58,12 @@ public final class Agreement {
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
 
     /**
-     * An immutable copy of the agreement's state, for other threads.
+     * An immutable snapshot of this node's configuration revisions, for other threads.
      *
-     * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
-     * @param behind a message if this node has not yet fetched some peer's revisions. The message names that peer
+     * @param deadline when the newest revision is rolled back unless an operator confirms it
+     * @param behind a message that names a peer from which this node must still fetch revisions
      * @param hasFitPeer whether at least one peer can take over the VIPs
-     * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
-     *     history may be outdated
+     * @param isCatchingUp whether a peer has newer revisions, so that alerts based on this snapshot may be outdated
      */
     public record View(
             History history,
@@ -167,7 +166,7 @@ public final class Agreement {
         step(now);
     }
 
-    /** Sends no answer while this node is still fetching the revision's parent. The proposer will ask again. */
+    /** Answers a peer's proposal. If this node lacks the parent revision, it sends nothing, and the peer asks again. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
@@ -207,8 +206,8 @@ public final class Agreement {
     }
 
     /**
-     * Revisions must be fetched oldest first. Otherwise the local history would have a gap, which would be mistaken for
-     * a divergence from the peer's history.
+     * Lists the revisions to fetch from a peer, oldest first. Any other order would leave a gap in the history, which
+     * would look like a conflict.
      */
     private List<String> missing(Status status) {
         History history = replica.history();

@@ -16,7 +16,7 @@ public record History(Map<String, Header> all) {
 
     static final int KEPT = 200;
 
-    /** Revisions can be large, because they include access lists. */
+    /** Limits the total size of the stored revisions, which can contain large access lists. */
     private static final int MAX_TOTAL_BYTES = 128 << 20;
 
     private static final int MIN_KEPT = 10;
@@ -62,7 +62,7 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** True for a confirmation or a rollback, which both reuse the text of an earlier revision. */
+    /** Whether an earlier revision has the same text, as is the case for a confirmation or a rollback. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -92,8 +92,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node creates its initial revision again, with a new id. If an operator has acknowledged the
-        // loss of that revision, recognize it by its text, so that the operator is not asked again.
+        // Match initial revisions by text, because a reinstalled node recreates its initial revision with a new id.
+        // Otherwise the operator would have to acknowledge the same conflict twice.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -113,26 +113,25 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * The access lists in a node's initial revision can differ from the cluster's lists for harmless reasons. A
-     * reinstalled node may have stored newer lists, and older Weir versions store no lists at all.
+     * Whether {@code first} matches a revision in {@code chain} apart from the access lists. Such a difference is
+     * harmless: a reinstalled node may have newer lists, and older Weir versions store none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Different lists are a real conflict if the cluster is still at its initial revision, and both sides
-                // have stored lists.
+                // Do not ignore the access lists if the cluster has only one revision, and both "first" and "winner"
+                // contain lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
 
     /**
-     * Whether a revision may be an ancestor of {@code chain}, the branch that all nodes run. This is a guess from the
-     * revision numbers, because the parent links can have gaps. A gap appears if a revision is damaged, or if it was
-     * pruned while a node was offline.
+     * Guesses from the revision numbers whether {@code header} is an ancestor of {@code chain}. Following parent links
+     * is not enough, because a revision in between may be damaged or pruned.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A chain of maximum length may have lost its ancestors to pruning, so also compare creation times. A change
-        // that was made after the chain's oldest revision cannot be an ancestor.
+        // If old revisions may have been pruned, also compare creation times: an ancestor cannot be newer than
+        // "oldest".
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
@@ -154,7 +153,10 @@ public record History(Map<String, Header> all) {
         return Math.clamp(MAX_TOTAL_BYTES / head.size(), MIN_KEPT, KEPT);
     }
 
-    /** Returns the number up to which revisions may be deleted. The {@link #lost} revisions are always kept. */
+    /**
+     * Returns the highest revision number that may be pruned. Revisions that {@link #lost lost a conflict} are never
+     * pruned.
+     */
     int floor() {
         int floor = head().map(head -> head.number() - kept(head)).orElse(0);
         return floor <= 0

@@ -127,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running revision. */
+    /** Applies the newest revision. On failure, tries older revisions in turn, and stops at the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -156,8 +156,7 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. A revision that was not confirmed in time is left out, even if its
-     * rollback cannot be stored.
+     * Lists the revisions to try, newest first. Omits the newest revision if the operator did not confirm it in time.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

@@ -41,13 +41,15 @@ public record Revision(Header header, String stored) {
     public record Origin(String author, String node, long time, String note) {}
 
     /**
-     * @param parent the id of the preceding revision; empty for a first revision, which starts a history
-     * @param content a hash of the configuration text, including the embedded copies of access list files
-     * @param withoutLists in a first revision, a hash of the configuration text without the embedded access lists. In
-     *     all later revisions, a copy of {@code content}
-     * @param isFirstWithLists whether this is a first revision with embedded access lists
+     * A revision's metadata.
+     *
+     * @param parent the id of the preceding revision; empty for an initial revision
+     * @param content a hash of the configuration text, including its embedded access lists
+     * @param withoutLists a hash of the text without access lists. Only initial revisions compute it; others copy
+     *     {@code content}
+     * @param isFirstWithLists whether this is an initial revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of revisions that were discarded in a conflict, and whose loss an operator has accepted
+     * @param settles the ids of conflicting revisions that an operator has agreed to discard
      * @param size the length of the revision including its header, in characters
      */
     public record Header(

@@ -198,8 +198,8 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // The deadline for confirming a revision counts from its file's modification time. The write above has
-                // changed that time, so restore it. Otherwise an unconfirmed revision would be rolled back late.
+                // Restore the file's modification time, because the timeout for automatic rollback counts from that
+                // time.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
@@ -228,7 +228,11 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** @param unresolved the revision's host names that do not resolve now, and need not resolve at the next start */
+    /**
+     * Records the running revision.
+     *
+     * @param unresolved the host names that currently fail to resolve. These names will not block the next startup
+     */
     public void markRunning(Revision revision, Set<String> unresolved) {
         Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));
         inUse = new HashMap<>(Map.of(revision.id(), revision));

@@ -37,7 +37,7 @@ public interface RevisionStore {
 
     Optional<String> lastRun();
 
-    /** Detects deleted files, and writes revisions that exist only in memory. Returns whether {@link #list} changed. */
+    /** Rescans for deleted revision files, and retries failed writes. Returns whether {@link #list} changed. */
     boolean repair();
 
     /** Lists the revisions that a starting node tries to run, in order of preference. */
@@ -45,8 +45,7 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // If the node fell back to an older revision, both fallback() and lastRun() should name that revision. Prefer
-        // lastRun(), because the id in fallback() can be outdated if the disk was full.
+        // Prefer the id from lastRun(), because a full disk can leave an outdated id in fallback().
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)
@@ -58,7 +57,7 @@ public interface RevisionStore {
         return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
     }
 
-    /** The time until a rollback never exceeds the full timeout, even if the wall clock has jumped back. */
+    /** Returns the time until the automatic rollback. The result is clamped, because the wall clock can jump back. */
     static long millisLeft(Header header, long storedAt, long wall) {
         long whole = 1000L * header.confirmSeconds();
         return Math.clamp(storedAt + whole - wall, 0, whole);

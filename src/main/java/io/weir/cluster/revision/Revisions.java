@@ -35,7 +35,7 @@ public interface Revisions {
     /** Reads a revision. {@code name} is its number or id, or is empty for the revision that this node runs. */
     Revision read(Optional<String> name);
 
-    /** A revision's configuration, and the copies of its access list files, which are encoded as comment lines. */
+    /** A revision, split into the configuration text and the comment lines that embed its access lists. */
     record Parts(String text, String lists) {}
 
     Parts partsOf(Revision revision);
@@ -45,7 +45,10 @@ public interface Revisions {
     /** Restores the named revision. The default is the newest revision whose text differs from the current text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /** Prevents the newest revision's rollback, and clears the alert about revisions discarded after a partition. */
+    /**
+     * Confirms the newest revision, which cancels its automatic rollback. Also clears the alert about conflicting
+     * revisions.
+     */
     Result confirm();
 
     /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */

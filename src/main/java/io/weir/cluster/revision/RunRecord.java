@@ -122,7 +122,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** An outdated file would make the node start with an old revision. */
+    /** Deletes a file that could not be updated. Otherwise the node would restart with an old revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

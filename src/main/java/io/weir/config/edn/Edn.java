@@ -7,7 +7,6 @@ import java.util.function.Consumer;
 /** A value of an EDN document with the line it begins on. Maps keep their order and their duplicate keys. */
 public sealed interface Edn {
 
-    /** The line number of values that did not come from a file. */
     int NO_LINE = 0;
 
     int line();

@@ -32,12 +32,11 @@ public final class EdnReader {
     private int openString;
 
     /**
-     * The name of the last token if it was a keyword, otherwise empty. It shows whether the next value is a secret,
-     * which a syntax error must not quote.
+     * The previous token's name if it was a keyword; otherwise empty. Used to keep secret values out of syntax errors.
      */
     private String lastKey = "";
 
-    /** The token that last made {@link #next} return null: a closing bracket, or the end of the text. */
+    /** The most recently read closing bracket, or the end of the input. */
     private Token end = Token.END_OF_INPUT;
 
     private final Scanner scanner = Scanners.newScanner();

@@ -15,12 +15,12 @@ final class EdnText implements Parseable {
     /** The maximum token length. No valid file needs more, and the limit keeps huge numbers from slowing the parser. */
     private static final int MAX_TOKEN = 65_536;
 
-    /** The maximum number of characters of a word that are examined when choosing a hint for a syntax error. */
+    /** Hints for syntax errors examine at most this many characters of a word. */
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
 
-    /** Longer strings and keywords are left to the scanner, which enforces {@link #MAX_TOKEN}. */
+    /** The length limit for strings and keywords on the fast path. The edn-java scanner reads longer ones. */
     private static final int MAX_PLAIN_LENGTH = 100;
 
     /** Any integer with this many digits fits into a long. */

@@ -16,7 +16,10 @@ public record Lines(Edn document) {
 
     private static final Pattern STEP = Pattern.compile("\\.?([^.\\[\\]]+)|\\[([0-9]+)]");
 
-    /** The line of the value at a path or, if it is missing, of the nearest enclosing value; 0 without a file. */
+    /**
+     * Returns the line number of the value at a path, or 0 if there is no file. For a missing value, returns its
+     * nearest ancestor's line.
+     */
     public int of(String path) {
         return find(path, true).line();
     }

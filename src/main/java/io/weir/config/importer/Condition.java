@@ -10,14 +10,12 @@ import java.util.function.Predicate;
 /**
  * The condition of an imported rule.
  *
- * @param test whether a connection meets the condition
- * @param keySets the TLS server names, wildcard names and client prefixes that {@code test} requires. For example,
- *     "name a or b, and client in 10.0.0.0/8" has the sets {a, b} and {10.0.0.0/8}. A connection can pass the test only
- *     if it matches one key from every set. {@link RuleList} indexes the rule by these keys
+ * @param keySets the server names and client prefixes by which {@link RuleList} indexes the rule. A matching connection
+ *     has one key from every set. For example, "name a or b, and client in 10.0.0.0/8" gives {a, b} and {10.0.0.0/8}
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** Larger key sets are not indexed, to save memory: the index has one entry for each key of each rule. */
+    /** A rule is indexed by a set of names or prefixes only up to this size, to save memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -7,11 +7,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A sample connection for evaluating imported rules. It represents all connections that match the same rules.
+ * A sample connection for evaluating imported rules. It stands for all connections that match the same rules.
  *
- * @param clients the client addresses, except for smaller subnets that appear in a rule. For example, 10.0.0.0/8 does
- *     not include 10.1.0.0/16 if a rule names that subnet
- * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
+ * @param clients the client's subnet. If a rule names a smaller subnet inside it, that subnet gets its own sample
+ * @param name the TLS server name. {@code *.domain} stands for any subdomain that no rule names
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 

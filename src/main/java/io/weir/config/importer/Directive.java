@@ -35,7 +35,7 @@ public final class Directive {
         return words.getFirst();
     }
 
-    /** The regex must be a constant, see {@link Patterns#matches}. */
+    /** Matches the keyword against a regex. Pass only constants, because compiled patterns are cached forever. */
     boolean is(String keywordRegex) {
         return Patterns.matches(keyword(), keywordRegex);
     }
@@ -158,7 +158,7 @@ public final class Directive {
                 "this is unknown to the importer, and may affect routing or security; look up what it does, and remove it if that is not needed");
     }
 
-    /** Lists this directive among those that have no meaning for Weir. */
+    /** Records that this directive is irrelevant to Weir. */
     void ignore() {
         remarks.ignored.add(this);
     }

@@ -25,8 +25,8 @@ final class Draft {
      * A Weir proxy that the import will generate.
      *
      * @param listeners every combination of the proxy's addresses, ports and protocols
-     * @param options the proxy's configuration keys, except those derived from its server pools
-     * @param files the IP prefixes in each imported file, by path. The proxy can refer to these files
+     * @param options the proxy's own options; its server pools add more later
+     * @param files maps the path of each imported ACL file to the IP prefixes in that file
      */
     record Service(
             Directive origin,
@@ -79,8 +79,8 @@ final class Draft {
     }
 
     /**
-     * A proxy serves the same address families on all its ports. So two ports can share a proxy only if they are bound
-     * to the same wildcard addresses: 0.0.0.0, :: or both.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Ports can share a
+     * proxy only if these sets are equal.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -124,8 +124,8 @@ final class Draft {
     }
 
     /**
-     * Splits listeners into groups that can each become one proxy. A proxy listens on every combination of its
-     * addresses, ports and protocols, so a group is valid only if it has a listener for every combination.
+     * Splits listeners into groups, one per proxy. Each group is a full cross product of addresses, ports and
+     * protocols, because that is what a proxy listens on.
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
@@ -196,8 +196,8 @@ final class Draft {
     }
 
     /**
-     * A timeout above Weir's maximum is lowered to that maximum. {@code :on-idle :reset} is then omitted, because Weir
-     * would reset connections earlier than the imported program did.
+     * Converts an idle timeout, capped at Weir's maximum. A capped timeout gets no {@code :on-idle :reset}, which would
+     * reset connections too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

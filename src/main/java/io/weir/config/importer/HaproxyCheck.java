@@ -18,7 +18,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Converts the health check of an HAProxy backend. */
 final class HaproxyCheck {
 
     /** An anonymous LDAPv3 bind request, in hex. */
@@ -33,7 +32,7 @@ final class HaproxyCheck {
     private Optional<Directive> kind = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
-    /** The health check keys that all servers share. They are converted when the first server needs them. */
+    /** The health check settings that all servers share, computed on first use. */
     private final Map<String, String> common = new LinkedHashMap<>();
 
     HaproxyCheck(Draft draft) {
@@ -93,9 +92,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Converts HAProxy's timeouts to one timeout for the whole check. HAProxy's "timeout check" starts only after
-     * connecting, so the connect timeout is added to it. A check that only connects needs just the connect timeout.
-     * The result is at most the check interval, unless "timeout check" itself is longer.
+     * Returns the timeout for a whole health check. This is normally "timeout connect" plus "timeout check", because
+     * HAProxy applies them one after the other.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -112,9 +110,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets :proxy-protocol where needed, so that the check sends a PROXY header exactly when HAProxy would. HAProxy by
-     * default omits the header if the check has a "port" or "addr" option. Weir by default omits it if the checked port
-     * receives no client traffic.
+     * Sets :proxy-protocol if Weir and HAProxy would otherwise disagree on sending a PROXY header with a health check.
+     * HAProxy omits the header if the server has a "port" or "addr" option. Weir omits it if the check uses a separate
+     * port.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
@@ -165,7 +163,10 @@ final class HaproxyCheck {
         }));
     }
 
-    /** Converts an external-check. A shell supplies the arguments and main variables that HAProxy would pass. */
+    /**
+     * Converts an external-check. A shell wrapper passes HAProxy's arguments and main environment variables to the
+     * program.
+     */
     private void external(Directive rule) {
         String script =
                 "HAPROXY_SERVER_ADDR=$WEIR_ADDRESS HAPROXY_SERVER_PORT=$WEIR_PORT HAPROXY_PROXY_NAME=$WEIR_PROXY exec \"$0\" NOT_USED NOT_USED \"$WEIR_ADDRESS\" \"$WEIR_PORT\"";

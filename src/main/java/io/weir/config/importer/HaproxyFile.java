@@ -79,8 +79,9 @@ final class HaproxyFile {
     }
 
     /**
-     * Prepends the inherited directives to a section. {@code defaults} maps the name of each "defaults" section to its
-     * directives. The key "" maps to the directives of the most recent "defaults" section.
+     * Prepends the inherited directives to a section.
+     *
+     * @param defaults the directives of each "defaults" section, by section name; "" names the latest section
      */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.is("defaults");
@@ -106,8 +107,8 @@ final class HaproxyFile {
     }
 
     /**
-     * Reports a section that serves only HAProxy's built-in pages. A health page causes a warning, because an external
-     * monitor may depend on that page.
+     * Skips a section that serves only HAProxy's built-in pages. Warns if it has a health page, which an external
+     * monitor may need.
      */
     private void ownPage(Directive section) {
         if (!section.is("backend")) {
@@ -160,7 +161,7 @@ final class HaproxyFile {
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
-    /** A "listen" section may name itself as its backend. Caching it before reading it prevents endless recursion. */
+    /** Parses a section once. The section is cached before parsing, because a "listen" section may refer to itself. */
     HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {

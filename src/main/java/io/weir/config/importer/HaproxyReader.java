@@ -30,7 +30,7 @@ final class HaproxyReader {
             "\\$(?:(?<bare>[A-Za-z_]\\w*)|\\{(?<name>\\.?\\w+)(?<words>\\[\\*])?(?:-(?<fallback>[^}]*))?})");
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
-    /** Directives that do not affect the imported proxies, so an unset environment variable in them is harmless. */
+    /** An unset environment variable is tolerated in these directives, because the import ignores them. */
     private static final Set<String> WITHOUT_EFFECT =
             Patterns.keywords("log log-format stats user group chroot pidfile description node");
 
@@ -190,7 +190,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** HAProxy expands environment variables in an address even if the address is not quoted. */
+    /** Whether the next word is an address. HAProxy expands environment variables in addresses even without quotes. */
     private static boolean isAddress(List<String> before) {
         return !before.isEmpty() && before.size() == ADDRESS_INDEX.getOrDefault(before.getFirst(), 0);
     }

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The accept rules that could not be converted, by HAProxy phase, each with the reason. An accept rule only exempts
-     * clients from later reject rules, so it can safely be omitted if no reject rule follows.
+     * For each HAProxy phase, maps the unsupported "accept" rules to their error messages. These errors matter only if
+     * a "reject" rule follows.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
@@ -117,7 +117,10 @@ final class HaproxyRules {
         }
     }
 
-    /** Call this after the last rule. An unconverted accept rule is harmless if no reject rule follows it. */
+    /**
+     * Call this after the last rule. Ignores trailing unsupported "accept" rules, because HAProxy accepts by default
+     * anyway.
+     */
     void finish() {
         unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));
     }

@@ -124,7 +124,7 @@ final class HaproxySection {
         modeLine = Optional.of(line);
     }
 
-    /** An HTTP directive is harmless in "mode tcp", because HAProxy ignores it there too. */
+    /** Reports an HTTP-only directive. In "mode tcp" the directive is ignored, as it is in HAProxy. */
     private void reportHttp(Directive line) {
         if (isHttp && line.is("monitor-uri")) {
             line.breaks("the servers would get this request; " + Remarks.USE_READY);
@@ -236,8 +236,8 @@ final class HaproxySection {
     }
 
     /**
-     * Sets the proxy's idle timeout to the longest timeout of its backends, because Weir has only one per proxy. If a
-     * backend has no timeout, the proxy does not reset idle connections.
+     * Uses the longest idle timeout among the backends, because Weir has one timeout per proxy. If any backend has no
+     * timeout, idle connections are not reset.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();
@@ -249,9 +249,8 @@ final class HaproxySection {
     }
 
     /**
-     * Returns how long HAProxy lets a connection to this backend be idle. In TCP mode, that is "timeout tunnel" if it
-     * is set, or else the shorter of the client and server timeouts. In HTTP mode, each timeout applies to one phase of
-     * a request. Weir does not see the phases, so it must allow the longest timeout.
+     * Returns a backend's idle timeout. TCP mode uses "timeout tunnel", or else the shorter of the client and server
+     * timeouts. HTTP mode uses the longest timeout, because Weir cannot tell which phase a request is in.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutMillisOr("client", NEVER);

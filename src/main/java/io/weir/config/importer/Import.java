@@ -21,7 +21,10 @@ public final class Import {
     public enum Effect {
         /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
+        /**
+         * With Weir, a backend on this host sees the client's address. With the original load balancer, it saw a local
+         * address.
+         */
         CLIENT_ADDRESS,
         /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,
@@ -41,7 +44,7 @@ public final class Import {
         }
     }
 
-    /** Thrown if the input cannot be read, or if even the load balancer that it was written for would reject it. */
+    /** Thrown if the imported file is unreadable, or is invalid even for the original load balancer. */
     public static final class UnreadableException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -80,7 +83,7 @@ public final class Import {
      */
     public record VrrpFile(String text, Optional<String> notifyFifo, List<IpAddress> addresses, List<String> notes) {}
 
-    /** How many line numbers a printed warning lists at most. The comments in the generated file list them all. */
+    /** The maximum number of line numbers in one console warning. */
     private static final int MAX_LINES_NAMED = 12;
 
     private static final String UNKNOWN_FORMAT =
@@ -154,8 +157,10 @@ public final class Import {
     }
 
     /**
-     * Adapts a keepalived configuration to Weir. After an import from HAProxy or nginx, that configuration is read from
-     * {@code hostFile}. Returns empty if that file is missing, or if there is no VRRP instance.
+     * Returns keepalived's configuration, adapted to Weir; empty if there is no VRRP instance.
+     *
+     * @param hostFile this host's keepalived.conf, which may be missing. It is read only when importing from HAProxy or
+     *     nginx
      */
     public Optional<VrrpFile> vrrp(Path hostFile, Host host) throws UnreadableException {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {

@@ -30,7 +30,7 @@ final class ImportedText {
 
     private final Set<Proxy> leftOut = new HashSet<>();
 
-    /** The proxies in the most recently generated file, keyed by the line on which each proxy starts. */
+    /** Maps a line number in the generated file to the proxy that starts on that line. */
     private final NavigableMap<Integer, Proxy> lines = new TreeMap<>();
 
     private int lastLineOfProxies;

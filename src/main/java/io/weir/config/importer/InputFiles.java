@@ -26,7 +26,9 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** Enough for any configuration that Weir can run. Each directive takes about 1 KB of heap. */
+    /**
+     * Limits memory use, at about 1 KB of heap per directive. No configuration that Weir can run needs more directives.
+     */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
@@ -85,7 +87,7 @@ final class InputFiles {
         return new InvalidInput(line, String.format(Locale.ROOT, format, limit, unit));
     }
 
-    /** Reads a file that the input names. Throws {@link Unsupported} if it is unreadable, as on another host. */
+    /** Reads a file that the imported configuration refers to. Throws {@link Unsupported} if the file is unreadable. */
     List<String> named(Path file) {
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {

@@ -11,7 +11,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Converts the checkers of keepalived's real servers. */
 final class KeepalivedCheck {
 
     /** The keywords that a checker inherits from its real server and its virtual server. */
@@ -57,11 +56,10 @@ final class KeepalivedCheck {
     }
 
     /**
-     * Converts a real server's checker to the settings of a Weir health check. Without a checker, the map is empty.
+     * Converts a real server's checker to Weir's health check settings; empty if there is no checker.
      *
-     * @param port the real server's port, or 0 if it has none
-     * @param served the port on which the server gets client traffic, or 0 if that port varies. Weir checks this port
-     *     unless the health check names another
+     * @param port the port in the real_server line, or 0 if there is none
+     * @param served the port that Weir forwards to and checks by default, or 0 if it varies
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()

@@ -38,8 +38,8 @@ final class KeepalivedMacros {
     }
 
     /**
-     * Whether a line ends in a backslash outside a comment. A comment may be in Shift JIS or GBK encoding, where a
-     * character's second byte can look like a backslash. Such a byte must not continue the line.
+     * Whether a line ends in a continuation backslash. Comments are ignored, because the second byte of a Shift JIS or
+     * GBK character can look like a backslash.
      */
     static boolean endsInBackslash(String text) {
         return text.stripTrailing().endsWith("\\")

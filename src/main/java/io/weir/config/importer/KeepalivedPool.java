@@ -40,10 +40,10 @@ final class KeepalivedPool {
     private final Map<String, Directive> groups;
     private final Pool pool;
     private final KeepalivedCheck check;
-    /** For each notify_up or notify_down directive, its {@code case} branch in the generated shell script. */
+    /** Maps each notify_up or notify_down directive to a {@code case} branch of the generated shell script. */
     private final Map<Directive, String> notices = new LinkedHashMap<>();
 
-    /** @param groups the top-level blocks of the keepalived file, keyed by "keyword name" */
+    /** @param groups the top-level blocks of the keepalived file, with keys such as "local_address_group NAME" */
     KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
         this.draft = draft;
         this.virtual = virtual;
@@ -80,7 +80,7 @@ final class KeepalivedPool {
             case "real_server" -> realServer(line, listeners);
             case "sorry_server" -> server(line, listeners).isBackup = true;
             case "sorry_server_lvs_method" -> requireSameMethod(line);
-            // Other methods convert the directives of the two empty cases below.
+            // These directives are converted elsewhere.
             case "protocol", "lb_kind", "lvs_method", "lb_algo", "lvs_sched", "sh-port", "mh-port", "flag-2" -> {}
             case "persistence_timeout", "persistence_granularity", "quorum" -> {}
             case "laddr_group_name" -> sources(line);
@@ -260,7 +260,7 @@ final class KeepalivedPool {
         pool.options.put("session-persistence", Forms.map(keys));
     }
 
-    /** keepalived's quorum is a minimum total weight of healthy servers, whereas :min-targets counts servers. */
+    /** Converts keepalived's quorum (a minimum total weight) to :min-targets (a minimum number of servers). */
     private void quorum(Directive line) {
         int lightest = virtual.all("real_server")
                 .map(real -> real.all("weight").findFirst())

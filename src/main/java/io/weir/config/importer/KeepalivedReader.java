@@ -122,8 +122,7 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // The included lines are copied into "text", so turn the include directive into a comment. Without macro
-        // expansion, do that only for the simple form "include FILE".
+        // Comment out the include directive, because the included lines are inlined below it.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

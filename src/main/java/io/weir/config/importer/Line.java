@@ -3,7 +3,6 @@ package io.weir.config.importer;
 
 import java.nio.file.Path;
 
-/** A file name and a line number, which starts at 1. */
 record Line(Path file, int number) {
 
     @Override

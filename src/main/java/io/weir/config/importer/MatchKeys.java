@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that the imported rules mention. {@link Routing} evaluates the rules for one
- * sample connection per prefix and name, plus one sample for all other clients and one for all other names.
+ * The client prefixes and TLS server names that appear in the imported rules. {@link Routing} builds its sample
+ * connections from them.
  */
 final class MatchKeys {
 

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Converts the top level of an nginx file and its stream block. The file may also be just that block's body. */
+/** Converts an nginx file. The file either contains a {@code stream} block, or holds just the body of one. */
 record NginxFile(Draft draft, List<Directive> top) {
 
     private static final String PROCESS_KEYWORDS =

@@ -171,8 +171,8 @@ final class NginxServer {
     }
 
     /**
-     * nginx selects a server for each datagram if "proxy_requests" is 1. Without a limit on requests, "proxy_responses
-     * 0" has the same effect.
+     * Whether nginx selects a server for each datagram. It does so with "proxy_requests 1", or with "proxy_responses 0"
+     * and no request limit.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {
@@ -202,10 +202,10 @@ final class NginxServer {
     }
 
     /**
-     * Adds the proxies for this server block. Since nginx 1.25.5, several blocks can share a socket. The socket's
-     * default server then dispatches connections by TLS server name.
+     * Adds the proxies for this server block. Since nginx 1.25.5, several blocks can share a socket and are selected by
+     * SNI.
      *
-     * @param sharers the server blocks of each socket, starting with its default server
+     * @param sharers maps each socket to its server blocks, with the default server first
      */
     void addService(Map<Object, List<NginxServer>> sharers) {
         if (!isRead) {

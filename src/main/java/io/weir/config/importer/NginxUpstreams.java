@@ -16,7 +16,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
+/** Builds server pools from nginx's {@code upstream} blocks and from addresses in {@code proxy_pass}. */
 final class NginxUpstreams {
 
     /** How a server block uses an upstream. {@code tries} limits the connection attempts; 0 means no limit. */
@@ -56,8 +56,8 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 pass.read(() -> pool.servers.add(server(pass, destination)));
-                // If proxy_pass contains a variable, nginx resolves the name for each connection, not at startup. So
-                // mark the server as optional, which lets Weir start even if the name does not resolve.
+                // Let Weir start even if the name does not resolve. nginx also starts in that case if proxy_pass
+                // contains a variable.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {
@@ -202,7 +202,7 @@ final class NginxUpstreams {
         }
     }
 
-    /** Converts the health_check directive of nginx Plus, or Tengine's check, whose times are in milliseconds. */
+    /** Converts "health_check" (nginx Plus) or "check" (Tengine). Tengine's times are in milliseconds. */
     private void check(Directive check, Pool pool, Use use) {
         boolean isPlus = check.is("health_check");
         Map<String, String> given = new HashMap<>();

@@ -24,7 +24,7 @@ final class Pool {
         return servers.stream().anyMatch(server -> server.mayServe(clients));
     }
 
-    /** Like {@link #mayServe}, but a host name counts only as IPv4. */
+    /** Whether the pool has a server in this address family. A host name counts as IPv4. */
     boolean hasServerOf(IpAddress.Family family) {
         return servers.stream().anyMatch(server -> server.host.contains(":") == (family == IpAddress.Family.V6));
     }

@@ -31,10 +31,13 @@ final class ProxyText {
             "proxy-protocol",
             "algorithm",
             "session-persistence");
-    /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
+    /**
+     * All server pools of a proxy must agree on these options, because the options affect the traffic that servers
+     * receive.
+     */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
-    /** The keys that apply only to TCP or only to UDP. One nginx server block can yield a proxy for each protocol. */
+    /** The options that apply only to TCP or only to UDP. */
     private static final Map<Protocol, Set<String>> OF_PROTOCOL = Map.of(
             Protocol.TCP, Set.of("connection-timeout-sec", "on-idle"),
             Protocol.UDP, Set.of("udp-timeout-sec", "per-datagram"));
@@ -106,8 +109,8 @@ final class ProxyText {
     }
 
     /**
-     * Whether the proxy needs :local-clients. HAProxy, nginx and IPVS (in NAT mode) serve clients that run on the
-     * balancer's own host. Weir needs :local-clients for this, unless the listener is on the loopback interface.
+     * Whether the proxy needs :local-clients to accept connections from this host. HAProxy, nginx and IPVS NAT accept
+     * them by default, but Weir does so only on loopback.
      */
     private boolean servesLocalClients(String mode) {
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
@@ -123,7 +126,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether some pool has no server in an address family that clients may use. */
+    /** Whether IPv4 clients may be routed to an IPv6-only pool, or the reverse. */
     private boolean needsOtherFamily() {
         Stream<IpAddress> sources = routing.bySource().keySet().stream().map(Cidr::address);
         return Stream.concat(addresses.stream(), sources)
@@ -136,7 +139,7 @@ final class ProxyText {
         Set<IpAddress> own = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // A server cannot see the client's address if its address family differs from that of every listener.
+                // Skip servers that need IPv4/IPv6 translation, because they never see the client's address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -170,8 +173,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. The original listener on 0.0.0.0 accepts only IPv4 clients, but Weir's wildcard
-     * listener accepts both families. So the other family is denied if a server could serve it.
+     * Returns the prefixes for :deny. Weir's wildcard listener is dual-stack, so an IPv4-only listener may have to deny
+     * all IPv6 clients, and vice versa.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -183,7 +186,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // An :allow list already refuses unlisted clients, so only the listed prefixes may need to be denied.
+        // Deny the unwanted address family. If there is an :allow list, it is enough to deny that list's prefixes of
+        // this family.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -198,8 +202,8 @@ final class ProxyText {
     }
 
     /**
-     * Merges the options of all server pools, because Weir sets most options per proxy. If the pools disagree, the
-     * default pool wins, provided that it exists and has at least two servers. Otherwise the largest pool wins.
+     * Merges the options of all server pools, because Weir sets most options per proxy. On a conflict, the default pool
+     * wins if it has several servers; otherwise the largest pool wins.
      */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
@@ -257,7 +261,10 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** If an imported file has exactly these prefixes, refers to that file, so that later edits of it take effect. */
+    /**
+     * Formats an :allow or :deny list. If an imported file has the same prefixes, writes the file's path instead, so
+     * that later edits to the file take effect.
+     */
     private String clients(String key, List<Cidr> prefixes) {
         if (prefixes.isEmpty()) {
             return "";

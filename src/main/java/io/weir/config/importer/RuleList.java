@@ -50,7 +50,10 @@ final class RuleList<T> {
         return results;
     }
 
-    /** Rules after the first match must not be evaluated, because they may throw {@link Unsupported}. */
+    /**
+     * Returns the result of the first matching rule. Later rules are not evaluated, because they may throw {@link
+     * Unsupported}.
+     */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);
         int[] next = new int[candidates.size()];

@@ -16,10 +16,10 @@ final class Server {
     String name = "";
     /** An IP address or a DNS name. */
     String host = "";
-    /** Whether {@link #host} is the name of SRV records, which give the ports. */
+    /** Whether {@link #host} is a DNS SRV name. If so, the ports come from the SRV records. */
     boolean isSrv;
 
-    /** The port. 0 means the port that the client connected to, plus {@link #portOffset}. */
+    /** The server's port. If 0, the client's destination port plus {@link #portOffset} is used. */
     int port;
 
     int portOffset;
@@ -46,7 +46,7 @@ final class Server {
         }
     }
 
-    /** Makes this server stand for SRV records. Its weight is then a percentage of the records' own weights. */
+    /** Turns this server into an SRV lookup. {@link #weight} then scales the SRV weights, in percent. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

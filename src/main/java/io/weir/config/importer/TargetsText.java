@@ -39,9 +39,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // A target with its own :type inherits none of the keys :send, :expect, :steps and :command from the proxy. If
-        // the targets differ in :type or in any of those keys, each target needs its own :type. In that case, write
-        // only the interval, the timeout and the thresholds on the proxy.
+        // If the targets need different probes, write only the timing settings on the proxy. Each target then sets its
+        // own :type, which disables inheritance of :send, :expect, :steps and :command.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {

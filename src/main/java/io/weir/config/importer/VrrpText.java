@@ -49,7 +49,7 @@ final class VrrpText {
     private final List<Directive> top;
     private final List<Directive> instances;
     private final List<Directive> trackers;
-    /** The text to insert before a line, by line index. */
+    /** Maps a line index to the text to insert before that line. */
     private final Map<Integer, String> insertions = new HashMap<>();
 
     private final BitSet removed = new BitSet();
@@ -107,7 +107,10 @@ final class VrrpText {
                 notes.stream().map(Forms::printable).toList());
     }
 
-    /** Rewrites the whole block instead of deleting lines, because an entry may share its line with a brace. */
+    /**
+     * Removes the named entries from a tracking block. Rewrites the whole block, because an entry may share its line
+     * with a brace.
+     */
     private void untrack(Directive block, Set<String> names) {
         if (block.block.stream().noneMatch(entry -> names.contains(entry.keyword()))) {
             return;
@@ -153,14 +156,13 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration. The script makes VIPs fail over even if an operator adds
-     * them to Weir later. It assigns those VIPs to the VRRP master. The script regards a host as the master if the host
-     * has the first address in keepalived's configuration.
+     * Makes keepalived run the weir-vips script, so that VIPs added to Weir later also fail over. The script assigns
+     * these VIPs to the host that holds keepalived's first address.
      *
-     * <p>keepalived runs the script every second. The script is also added as the notify script of each VRRP state. A
-     * state that already has a notify script is skipped, because keepalived allows only one per state.
+     * <p>The script runs every second and on VRRP state changes. Existing notify scripts take precedence, because
+     * keepalived allows only one per state.
      *
-     * @return the VRRP instance that must track the script; empty if keepalived's configuration has no address
+     * @return the VRRP instance that must track the script; empty if no instance has an address
      */
     private Optional<Directive> moveNewVips() {
         String command = instances.stream()
@@ -192,7 +194,7 @@ final class VrrpText {
                 });
     }
 
-    /** Removes the IPVS configuration. Keeps any virtual server that was not imported, and the blocks it needs. */
+    /** Removes the IPVS configuration, except for virtual servers that were not imported and their dependencies. */
     private void removeIpvs() {
         Set<Directive> imported =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());

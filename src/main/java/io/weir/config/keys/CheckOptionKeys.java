@@ -131,7 +131,10 @@ final class CheckOptionKeys {
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 
-    /** Accepts a payload as a string, or as a map such as {@code {:hex "0a"}} in one of the {@code forms}. */
+    /**
+     * Parses a health check payload: a string, or a map such as {@code {:hex "0a"}}. {@code forms} lists the allowed
+     * map keys.
+     */
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Value types that several key classes use. Having them here avoids static initialization cycles. */
+/** Value parsers that several configuration sections share. A separate class avoids static initialization cycles. */
 final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
@@ -36,7 +36,9 @@ final class CommonKinds {
 
     private CommonKinds() {}
 
-    /** An empty result makes the configuration writer omit the key. */
+    /**
+     * Returns {@code Optional.empty()} for an empty list, so that the key is omitted when the configuration is written.
+     */
     static <T> Optional<List<T>> nonEmpty(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
     }

@@ -26,7 +26,10 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** An instance for writing target lists and their JSON schema. Parsing needs an instance for a specific proxy. */
+    /**
+     * Only for serializing target lists and generating their JSON schema. Do not parse with it, because it lacks the
+     * proxy's defaults.
+     */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
     private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
@@ -121,8 +124,8 @@ public final class GroupKind implements Kind<Group> {
     }
 
     /**
-     * Returns a key for detecting duplicate targets. It prints like {@link Destination#text}, but avoids the cost of
-     * formatting an address. A host name cannot duplicate an address, because {@code :host} refuses addresses.
+     * Returns a key for detecting duplicate targets. An IP endpoint is its own key, because formatting it as text is
+     * slow.
      */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();

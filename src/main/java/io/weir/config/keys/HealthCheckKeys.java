@@ -86,7 +86,10 @@ public final class HealthCheckKeys {
         return CommonKinds.nonEmpty(IntStream.rangeClosed(first, last).boxed().toList());
     }
 
-    /** Groups consecutive codes for output. Short runs stay single codes, as earlier versions cannot parse ranges. */
+    /**
+     * Groups consecutive status codes into ranges. Short runs are not grouped, because older Weir versions cannot parse
+     * ranges.
+     */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();
         for (int first = 0; first < codes.size(); first += ranges.getLast().size()) {

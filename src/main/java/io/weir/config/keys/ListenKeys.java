@@ -21,7 +21,7 @@ public final class ListenKeys {
     private static final String INTERFACES_HINT = "write a vector of interface names, at least one";
     private static final String PROTOCOLS_HINT = "write a vector of :tcp and :udp, at least one";
 
-    /** Distinct interface names, which follow the rules of the kernel's dev_valid_name. */
+    /** Parses a list of distinct interface names, with the rules of the kernel's dev_valid_name(). */
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
@@ -56,8 +56,8 @@ public final class ListenKeys {
             Structure.of(ALLOWED, ListenKeys::read).named("Listen", JsonSchema.exactlyOneOf(List.of("port", "ports")));
 
     /**
-     * The parser stops at this many listeners, so that an oversized file cannot exhaust the memory. The engine enforces
-     * the real limit, {@link Listen#MAX_LISTENERS}, because only the engine knows which interfaces exist.
+     * A loose limit that keeps an oversized file from exhausting the parser's memory. The exact limit is checked later,
+     * when the host's interfaces are known.
      */
     public static final int MAX_LISTENERS = 2 * Listen.MAX_LISTENERS;
 
@@ -86,8 +86,7 @@ public final class ListenKeys {
                 || (keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // Skip a listener with an invalid value. With the default in place of that value, the listener could appear
-            // to conflict with other listeners.
+            // Skip an invalid listener. Falling back to defaults could cause false conflicts with other listeners.
             return Optional.empty();
         }
         Set<Protocol> accepted = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);

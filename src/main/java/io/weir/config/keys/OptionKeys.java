@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the configuration keys for {@link ProxyOption}s. When a configuration is written, options at their default
- * value are omitted. An earlier Weir version can therefore read the file, unless a newer option is in use.
+ * Reads a proxy's optional settings. Default values are omitted on output, so that older Weir versions can still read
+ * the file.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

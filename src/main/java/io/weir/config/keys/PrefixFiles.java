@@ -44,8 +44,8 @@ public final class PrefixFiles {
             .as(Prefixes::of, Prefixes::all);
 
     /**
-     * Parses {@code {:file "path"}}. Weir adds the file's {@code :checksum} when it prints a configuration, so that a
-     * reload reports an edited file as a change.
+     * Parses {@code {:file "path"}}. The optional {@code :checksum} is written by Weir, so that a reload can report
+     * that the file has changed.
      */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file =
@@ -57,8 +57,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * Loads a named file only if the configuration is EDN text. JSON from the admin API may name only a file that a
-     * running proxy has already loaded.
+     * Parses a list of prefixes or a reference to a file. Input from the admin API (JSON) never causes a file to be
+     * read, so it can only refer to files that are already loaded.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());

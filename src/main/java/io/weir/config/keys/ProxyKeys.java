@@ -175,12 +175,12 @@ public final class ProxyKeys {
         }
     }
 
-    /** Whether the listener is valid, but does not accept a protocol. */
+    /** Whether the listener does not accept the protocol. Returns false if the listener failed to parse. */
     private static boolean lacks(Optional<Listen> listen, Protocol protocol) {
         return listen.isPresent() && !listen.get().protocols().contains(protocol);
     }
 
-    /** Refuses source addresses that no connection could use, because none has the VIPs' address family. */
+    /** Reports an error if no NAT source address is in the same address family as the VIPs. */
     private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         if (sources.isEmpty() || proxy.crossesFamilies()) {

@@ -69,7 +69,7 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** For writing targets and their JSON schema. Parse with {@link #read}, which applies the proxy's defaults. */
+    /** Only for serializing targets and generating their JSON schema. To parse a target, use {@link #read}. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> new TargetKeys(HealthCheck.DEFAULT, Optional.empty())
@@ -81,7 +81,9 @@ public final class TargetKeys {
     private final Kind<HealthCheck> healthCheck;
     private final Kind<Integer> ports = Kind.PORT.withReader(this::portOrSame);
 
-    /** Empty if the proxy listens on a single port. Otherwise the proxy's ports; a target may then omit its :port. */
+    /**
+     * The proxy's ports if it listens on several, otherwise empty. Only a multi-port proxy's targets may omit :port.
+     */
     private final List<PortRange> listenerPorts;
 
     TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {
@@ -184,8 +186,8 @@ public final class TargetKeys {
     }
 
     /**
-     * Reads a target's :port, which is normally a single port. A port range is accepted only if the proxy listens on
-     * exactly that range. The result is then 0, which means that the client's destination port is kept.
+     * Reads a target's :port. A range must equal the listener's range, and is returned as 0 ("keep the destination
+     * port").
      */
     private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {

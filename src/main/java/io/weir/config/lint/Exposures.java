@@ -19,9 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Warns about settings and file permissions that let other users read or control a node. These may be intentional, so
- * they are only warnings. Settings that are always unsafe are reported as errors elsewhere: by
- * {@link io.weir.config.RunConditions}, and by the code that reads key files.
+ * Warns about settings and file permissions that let other users read or control a node. These are not errors, because
+ * they may be intentional.
  */
 public final class Exposures {
 
@@ -131,7 +130,7 @@ public final class Exposures {
                         warnings.add(path, "every user of this host can replace " + file + ": chmod o-w " + place));
     }
 
-    /** A proxy that has the admin API as a target exposes the API, even if the API listens only on loopback. */
+    /** Warns if a proxy forwards to the admin API, which exposes the API even if it listens only on loopback. */
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
@@ -151,7 +150,7 @@ public final class Exposures {
         return isPort && target.address().equals(api.bind());
     }
 
-    /** A private address that is not a VIP causes no warning: presumably only the monitoring system can reach it. */
+    /** Warns if the metrics are served on a public address or a VIP. Other addresses are assumed to be internal. */
     private void metrics(ControlPlane.Metrics metrics) {
         IpAddress bind = metrics.bind();
         boolean isVip = desired.proxies().stream()

@@ -90,8 +90,8 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a note for each group whose weights add up to almost 100, and so may be percentages with a typo. Groups
-     * with an :srv or :file target are skipped, because such a target's weight only scales the discovered weights.
+     * Returns a note for each group whose weights add up to almost 100, which suggests mistyped percentages. Skips
+     * groups with :srv or :file targets, whose weights are only scale factors.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
@@ -127,7 +127,7 @@ public final class IneffectiveSettings {
     private void poolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
         if (proxy.groups().noneMatch(IneffectiveSettings::hasBackup)) {
-            // An SRV record can make a target a backup through its priority, even without :backup.
+            // Do not warn if the proxy uses SRV records, because their priorities can also define backups.
             if (proxy.names()
                     .flatMap(name -> TargetSource.of(name).stream())
                     .noneMatch(source -> source.kind() == TargetSource.Kind.SRV)) {
@@ -182,7 +182,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** An explicit {@code :enabled false} is deliberate, so only a missing :enabled causes a warning. */
+    /** Warns if a section has settings but no :enabled key. An explicit {@code :enabled false} causes no warning. */
     private void section(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()

@@ -1,5 +1,2 @@
-/**
- * Finds problems that involve several configuration keys. Such settings may contradict each other, or have no effect.
- * They may also let unauthorized users read from the node or control it.
- */
+/** Finds contradictory, ineffective and insecure combinations of settings. */
 package io.weir.config.lint;

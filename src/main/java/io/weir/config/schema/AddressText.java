@@ -28,7 +28,10 @@ public final class AddressText {
         return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
     }
 
-    /** If the text is a host name or a prefix, or has a port, the IllegalArgumentException explains the fix. */
+    /**
+     * Parses an IP address. The error message suggests a fix if the text is a host name, a prefix or an address with a
+     * port.
+     */
     public static <T> T parse(String text, Function<String, T> parser, String adviceForName) {
         try {
             return parser.apply(text);

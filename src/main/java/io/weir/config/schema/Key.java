@@ -6,12 +6,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes one configuration key, as declared through {@link Keys}. A key is required if it has neither {@code
- * fallback} nor {@code otherwise}.
+ * Describes one configuration key. The key is required if both {@code fallback} and {@code otherwise} are empty.
  *
- * @param value the getter for the key's value; if it returns empty, the key is omitted from the output
- * @param fallback the default value; empty if there is none
- * @param otherwise for a key without a default value, the manual's explanation of what omitting the key means
+ * @param value the getter; if it returns empty, the key is omitted from the output
+ * @param fallback the default value, if any
+ * @param otherwise the text that the manual shows in place of a default value
  * @param meaning the key's description in the manual
  */
 public record Key<R, T>(
@@ -44,7 +43,7 @@ public record Key<R, T>(
         }
     }
 
-    /** Returns the same key for an outer record, from which {@code part} gets this key's record. */
+    /** Adapts this key to an enclosing record {@code W}. {@code part} extracts the nested record from {@code W}. */
     <W> Key<W, T> within(Function<W, R> part) {
         return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
     }

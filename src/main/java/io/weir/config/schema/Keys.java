@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Keys<R> {
 
-    /** The map that is being read. The copies that {@link #part} and {@link #restart} return share it. */
+    /** The parsing state of one configuration map. Several {@code Keys} objects can share it. */
     private static final class Section {
         final Value whole;
         final Map<String, Value> entries = new LinkedHashMap<>();
-        final List<String> known = new ArrayList<>(16); // a target has twelve keys
+        final List<String> known = new ArrayList<>(16); // large enough for a target's 12 keys
         boolean isClosed;
 
         Section(Value whole) {
@@ -53,7 +53,7 @@ public final class Keys<R> {
     private final Optional<R> defaults;
     private final Restart restart;
 
-    /** Receives each key's declaration. Null while parsing a configuration, which does not need the declarations. */
+    /** Collects the key declarations for {@link #declaredBy}. Null during normal parsing. */
     private final @Nullable Consumer<Key<R, ?>> declared;
 
     private Keys(Section section, Optional<R> defaults, Restart restart, @Nullable Consumer<Key<R, ?>> declared) {
@@ -82,12 +82,12 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a copy for declaring keys whose changes may need a restart. */
+    /** Returns a view that marks each key declared through it with the given restart requirement. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns the {@code Keys} of the nested record that {@code part} gets from the outer record. */
+    /** Returns a view for declaring the keys of a nested record. {@code part} is the getter for that record. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = declared;
         return new Keys<>(
@@ -121,10 +121,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Marks a key as read if the configuration being parsed omits it. The caller can then use the default without
-     * building the key's declaration, which saves time for the many keys that a proxy rarely has.
-     *
-     * @return whether the key was skipped; always false while the declarations are being collected
+     * Returns true if the key is absent, so that the caller can use the default at once. This speeds up parsing. Always
+     * returns false while {@link #declaredBy} runs, which must see every key.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -162,7 +160,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and reads one key. Each method takes a getter, {@code value}, for writing the key back out. */
+    /** Declares and reads one key. In each method, {@code value} is the getter that serialization uses. */
     public final class Declaration {
 
         private final String name;
@@ -179,7 +177,10 @@ public final class Keys<R> {
             }
         }
 
-        /** Returns a cheap dummy while a configuration is being parsed, because parsing never calls the getter. */
+        /**
+         * Wraps a getter's result in an Optional. Parsing never calls the getter, so it gets a stub that needs no
+         * allocation.
+         */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }
@@ -217,8 +218,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its value from another section if it is omitted. An explicit nil means "no value,
-         * and do not inherit one". The configuration writer therefore keeps the nil.
+         * Reads a key that is inherited from another section if omitted. An explicit nil disables inheritance, so nil
+         * is kept on output.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

@@ -175,8 +175,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * Accepts a string and converts it with {@code parser}. If the parser throws an exception, its message is reported,
-     * followed by the hint {@code allowed}. An {@link AdvisingException} already contains a hint, so none is added.
+     * Accepts a string and converts it with {@code parser}. The hint {@code allowed} is appended to parse errors,
+     * except to an {@link AdvisingException}, which has its own hint.
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {
@@ -234,7 +234,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        Function<T, Object> writer = kind::write; // one instance, see MappedList.haveSameItem
+        Function<T, Object> writer = kind::write; // created once, because MappedList compares it by identity
         return of(
                 value -> readItems(value, kind, allowed),
                 items -> MappedList.of(items, writer),

@@ -8,7 +8,7 @@ public final class SettingLimits {
 
     public static final long MIN_CIRCUIT_WINDOW_MS = 1_000;
 
-    /** The longest window and the longest reset timeout of a circuit breaker. */
+    /** The upper limit for a circuit breaker's window and for its reset timeout. */
     public static final long MAX_CIRCUIT_PERIOD_MS = 3_600_000;
 
     public static final long MAX_RECOVERY_STEP_SECONDS = 3_600;

@@ -40,7 +40,6 @@ public record Structure<R>(
         return new Structure<>(allowed, record, defaults, Keys.declaredBy(record, defaults), "", Map.of());
     }
 
-    /** Returns a copy that takes its default values from {@code base}. */
     public Structure<R> over(R base) {
         return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
     }

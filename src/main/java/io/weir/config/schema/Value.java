@@ -15,8 +15,8 @@ public final class Value {
     private final Edn edn;
     private final ConfigFindings findings;
 
-    // The enclosing map or vector. Only errors need a value's path, so {@link #path} builds it on demand from the
-    // parents. If there is no parent, {@link #key} holds the whole path.
+    // The enclosing map or vector, used to build the path for error messages. If null, {@link #key} holds the whole
+    // path.
     private final @Nullable Value parent;
     private final @Nullable String key;
     private final int index;

@@ -44,7 +44,10 @@ public record BackendDraft(
         return proxy + " is not in :mode :dsr, so its servers need neither the VIP nor a tunnel";
     }
 
-    /** Returns an error if the tunnel's senders are unknown, as the server's firewall would then block them all. */
+    /**
+     * Returns an error if the load balancers' tunnel source addresses are unknown. The server's firewall needs them to
+     * accept tunnel packets.
+     */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
                 .filter(outer -> path.senders(outer).isEmpty())
@@ -55,9 +58,9 @@ public record BackendDraft(
     }
 
     /**
-     * Returns the shell commands. The firewall rules are added before the tunnel, so that the tunnel is never open to
-     * everyone. The sysctls are set before the VIP is added, so that the server never answers ARP for the VIP. IPv6
-     * needs no sysctl, because neighbour discovery answers only for addresses of the receiving interface.
+     * Returns the shell commands in a safe order. Firewall rules precede the tunnel, so that the tunnel is never
+     * unprotected. ARP sysctls precede the VIP, so that the server never answers ARP for it. IPv6 needs no sysctl,
+     * because an interface answers NDP only for its own addresses.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);

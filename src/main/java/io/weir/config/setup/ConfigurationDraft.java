@@ -75,7 +75,10 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
                 + (request.usesBgp() ? "" : vector("\n   :source-addresses", sources(vip)));
     }
 
-    /** With VRRP, the NAT source address defaults to a VIP, because a VIP moves to the other node on a failover. */
+    /**
+     * Returns the NAT source addresses. With VRRP the default is a VIP, because the source address must move on a
+     * failover.
+     */
     private List<IpAddress> sources(IpAddress vip) {
         Family family = request.backendFamily(vip);
         List<IpAddress> given = request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways();

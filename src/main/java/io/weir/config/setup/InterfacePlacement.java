@@ -27,7 +27,7 @@ final class InterfacePlacement {
     /** The backends' default gateways, each with the interface and subnet to which it belongs. */
     final List<Held> gateways = new ArrayList<>();
 
-    /** The NAT source addresses, except VIPs and those whose prefix BGP announces. */
+    /** The NAT source addresses to add to interfaces. Excludes VIPs, and addresses that are announced by BGP. */
     final List<Held> sources = new ArrayList<>();
     /** The BGP router id: an address of this host, preferably IPv4. Empty without BGP. */
     final Optional<IpAddress> routerId;
@@ -84,7 +84,7 @@ final class InterfacePlacement {
                         && network.subnetOf(target.address()).isEmpty());
     }
 
-    /** Returns the address of this host to which the backends of a family reply. */
+    /** Returns this host's source address for reaching the backends of the given address family. */
     Optional<IpAddress> towardsTargets(Family family) {
         return request.targets(family)
                 .flatMap(target -> towards(target.address()).stream())
@@ -125,8 +125,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Some clouds give each host only a /32, so no local subnet contains the source address. With --address-hook, the
-     * interface may therefore come from the routing table.
+     * Finds the interface for a NAT source address if --address-hook is set. Uses routes instead of subnets, because
+     * some clouds give each host only a /32.
      */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);
@@ -134,8 +134,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * A VRRP pair needs a NAT source address that moves on a failover. Without --source-address, a VIP is used. That
-     * works only if the backends are reached through the VIP's interface.
+     * Checks that a VRRP pair has a floating NAT source address. A VIP can serve as one only if the backends are
+     * reached through the VIP's interface.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);

@@ -43,8 +43,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(held -> held.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // The VRRP sync group normally tracks the health script weir_ready. Without gateway addresses, there is only
-        // one VRRP instance and so no sync group. In that case, the instance itself must track the script.
+        // Without gateways there is no VRRP sync group, so the instance itself must track the weir_ready script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")
@@ -80,7 +79,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
                 .filter(held -> held.address().family() == Family.V4)
                 .findFirst()
                 .orElse(addresses.getFirst());
-        // Only one address of the peer is known. So every unicast instance uses the interface towards that address.
+        // Unicast VRRP always uses the interface that leads to the peer, because only one peer address is known.
         Held sender = request.unicast() ? network.find(own).orElseThrow() : first;
         Predicate<Held> isOfFamily =
                 held -> held.address().family() == sender.address().family();

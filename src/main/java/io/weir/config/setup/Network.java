@@ -39,14 +39,16 @@ public interface Network {
         return false;
     }
 
-    /** Returns this host's address in the smallest subnet that contains {@code address}. */
+    /**
+     * Finds the smallest local subnet that contains {@code address}, and returns this host's address in that subnet.
+     */
     default Optional<Held> subnetOf(IpAddress address) {
         return addresses().stream()
                 .filter(held -> held.isNeighbour(address))
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
-    /** Whether another host in one of this host's subnets has the address. This can take two seconds. */
+    /** Probes whether another host on a local subnet uses the address. This can take two seconds. */
     default boolean isTaken(IpAddress address) {
         return !holds(address)
                 && subnetOf(address)

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans which routers get BGP routes for the full NAT source addresses. Only routers on the interface that leads to
- * the targets may get these routes, because the data path accepts a target's reply only on that interface.
+ * Decides to which BGP routers the full NAT source addresses are announced. These routers must be on the target-facing
+ * interface, because replies are accepted only there.
  */
 public final class RoutedSources {
 
@@ -110,7 +110,7 @@ public final class RoutedSources {
         return notes;
     }
 
-    /** Returns the --source-address options for another node, each with a leading space and a placeholder address. */
+    /** Returns one " --source-address ADDRESS/BITS" option per network, for the operator to fill in on another node. */
     public static String placeholders(List<Cidr> networks) {
         return networks.stream()
                 .map(prefix -> " --source-address ADDRESS/" + prefix.prefixLength())
@@ -118,8 +118,8 @@ public final class RoutedSources {
     }
 
     /**
-     * Checks a joining node's NAT source addresses against the settings of the node that invited it. Returns each
-     * address with the prefix length of the {@code :source-networks} entry that contains it.
+     * Checks that a joining node's NAT source addresses are within the cluster's {@code :source-networks}. Returns each
+     * address with its network's prefix length.
      *
      * @throws SetupException if an address is missing, is outside those networks, or belongs to the inviting node
      */

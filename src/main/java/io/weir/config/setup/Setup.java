@@ -57,8 +57,8 @@ public final class Setup {
     }
 
     /**
-     * {@code weir setup} records its options in a comment of the generated configuration. Returns those options, or
-     * empty for a hand-written file. The recorded peers include the node on which setup ran.
+     * Returns the options that {@code weir setup} saved in a comment of the configuration; empty if there is no such
+     * comment. The options list every node as a peer, even the node that wrote them.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -103,11 +103,10 @@ public final class Setup {
     }
 
     /**
-     * Returns the addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev INTERFACE}.
-     * These are the VIPs and source addresses that are in a local subnet but not yet configured on this host.
+     * Returns the VIPs and source addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev
+     * INTERFACE}. Skips addresses that the host already has, or that are outside its subnets.
      *
-     * @param added the addresses that an earlier setup told the service to add. They count as not yet configured,
-     *     because the host may have them only thanks to the service
+     * @param added the addresses that the service already adds. They are returned even if the host has them now
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()
@@ -127,7 +126,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** Empty for a VRRP pair, because keepalived then adds the addresses. */
+    /** Returns the addresses to configure statically. A VRRP pair has none, because keepalived adds its addresses. */
     private Stream<Held> ownAddresses() {
         return request.isPair() ? Stream.empty() : place.serviceAddresses().stream();
     }

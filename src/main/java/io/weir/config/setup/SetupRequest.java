@@ -41,9 +41,8 @@ public record SetupRequest(
     /**
      * The settings for clouds and other virtual machines.
      *
-     * @param addressHook the path of the program that moves the addresses; empty if ARP moves them
-     * @param vmTimers whether the VRRP timers must allow for pauses of a virtual machine. With an address hook, they
-     *     always do
+     * @param addressHook the path of the program that moves addresses on a failover; empty if ARP is enough
+     * @param vmTimers whether to use slower VRRP timers that tolerate VM pauses. An address hook implies this
      */
     public record Cloud(Optional<String> addressHook, boolean vmTimers) {
         public static final Cloud NONE = new Cloud(Optional.empty(), false);
@@ -97,8 +96,8 @@ public record SetupRequest(
     }
 
     /**
-     * A node can also be a backend only in full NAT. In plain NAT, the backup node would need a route for its replies.
-     * In direct server return, it would need the VIP. Setup generates neither.
+     * Whether a load balancer may also be a backend. This requires full NAT, because setup does not give the standby
+     * node a return route (for NAT) or the VIP (for DSR).
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -112,7 +111,10 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /** Returns a VIP in the address family of the backends of {@code vip}, preferably {@code vip} itself. */
+    /**
+     * Returns {@code vip} if its backends use the same address family. Otherwise returns another VIP in the backends'
+     * family.
+     */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

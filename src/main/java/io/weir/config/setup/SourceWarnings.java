@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Warns about full NAT source addresses that are probably mistakes. These are not errors, because this host cannot be
- * sure. It does not know the servers' routes. Nor does it know why another host is using an address.
+ * Warns about full NAT source addresses that are probably mistakes. These are only warnings, because this host cannot
+ * see how other hosts are configured.
  */
 public final class SourceWarnings {
 
@@ -48,8 +48,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is outside the subnet that leads to the server. For a directly connected server, that
-     * is the server's own subnet. For a server behind a router, it is any subnet of this host's outgoing interface.
+     * Warns if the source address is outside the server's subnet. If the server is behind a router, the outgoing
+     * interface's subnets are checked instead.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());
@@ -76,8 +76,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is a permanent address of this host, and so cannot move within a pair. A /32 or /128
-     * causes no warning, because floating addresses are added in that form.
+     * Warns if the source address is a permanent address of this host, which cannot fail over. A /32 or /128 is assumed
+     * to be a floating address.
      */
     static Optional<String> fixed(IpAddress source, Network network) {
         return network.addresses().stream()

@@ -25,13 +25,12 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** The largest path MTU that is assumed. This host's link may have jumbo frames, but later hops may not. */
+    /** Caps the estimated path MTU, because later hops may not support jumbo frames. */
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * Estimates the tunnel's senders and MTU from this host's configuration. The senders include the cluster's seed
-     * addresses, and the subnets of each interface that leads to a target. If the route to a target is unknown, for
-     * example because the target is a host name, the subnets of all interfaces are included.
+     * Estimates the tunnel's MTU and allowed source prefixes. The prefixes cover the cluster's seeds and the subnets of
+     * the target-facing interfaces. If a target's route is unknown, all interfaces are used.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();

@@ -21,7 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** Adding a listener flag does not change this hash. That is safe, because older versions ignore unknown flags. */
+    /** The ABI's hash. It excludes {@code enum service_flag}, because older versions safely ignore new flags. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)

@@ -99,8 +99,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Swapping bytes here is faster than choosing a ValueLayout by byte order, because the JIT inlines a memory access
-     * only if its layout is a constant.
+     * Swaps the bytes of a big-endian field. Choosing a ValueLayout at run time would be slower, because the JIT
+     * inlines only constant layouts.
      */
     private long ordered(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;

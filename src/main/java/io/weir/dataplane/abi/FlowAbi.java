@@ -69,7 +69,10 @@ public final class FlowAbi {
         public static final Field VIP = LAYOUT.field("vip");
         public static final Field TARGET = LAYOUT.field("target");
 
-        /** In its answer to {@code ORDER_READ}, the data path puts the flow's table index into the padding. */
+        /**
+         * The flow's index in the flow table. The reply to an {@code ORDER_READ} command carries it in the padding
+         * field.
+         */
         static final Field PLACE = LAYOUT.field("pad");
 
         private FlowAddresses() {}

@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Half-open flows may be evicted. The GUEST states count as half open: they replace ESTABLISHED and CLOSING if the
-     * table has no room for another established flow.
+     * Whether the flow counts as half open, and so may be evicted. This includes the GUEST states, which mark
+     * connections that were established while the table was full.
      */
     public boolean isHalfOpen() {
         return switch (this) {

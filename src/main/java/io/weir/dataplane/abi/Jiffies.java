@@ -3,9 +3,8 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The tick rate (HZ) of jiffies, the clock of the BPF programs. The kernel does not expose HZ, so it is computed from
- * simultaneous readings of jiffies and the monotonic clock. One pair of readings is enough, because jiffies64 is known
- * to be {@code (u32) (-300 * HZ)} when the monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
+ * The kernel's tick rate (HZ), which the kernel does not expose. It is derived by comparing jiffies with the monotonic
+ * clock. One sample is enough, because jiffies starts at a known value at boot (INITIAL_JIFFIES in linux/jiffies.h).
  *
  * @param hz the number of jiffies per second
  */
@@ -64,7 +63,9 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Never returns a negative time, although a packet may update {@code then} after {@code now} was read. */
+    /**
+     * Returns the elapsed jiffies. Clamps to 0, because a packet may update {@code then} after {@code now} was read.
+     */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }

@@ -35,7 +35,7 @@ public final class NodeAbi {
 
     private NodeAbi() {}
 
-    /** Builds a key of the map {@code local_macs}. The first byte of the address is the lowest byte of {@code mac}. */
+    /** Builds a key for the BPF map {@code local_macs}. {@code mac} holds the MAC address in little-endian order. */
     public static long localMacKey(int interfaceIndex, long mac) {
         return mac | (long) interfaceIndex << 48;
     }
@@ -52,7 +52,7 @@ public final class NodeAbi {
         private Link() {}
     }
 
-    /** An interface that has lost its listeners. The data path stays attached until the open connections end. */
+    /** An interface on which Weir accepts no new connections, but still forwards existing ones. */
     public static final class RetiringLink {
         public static final Layout LAYOUT = Layout.of("retiring_link");
         public static final Field INTERFACE = LAYOUT.field("interface");
@@ -75,7 +75,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC address of another host that serves the same VIP as this host, with direct server return. */
+    /** The MAC address of another backend of a DSR VIP. Used when this host is also a backend of that VIP. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

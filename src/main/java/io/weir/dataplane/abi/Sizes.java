@@ -6,12 +6,11 @@ import java.util.Optional;
 
 /**
  * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. At the
- * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
- * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
+ * connection limit, the flow table is about one third full (two thirds with IPv6). The spare room holds half-open flows
+ * and keeps lookups short.
  *
- * @param totals whether statistics are enabled. If true, the map of packet and byte counters gets an entry for every
- *     flow. If false, it gets at most 65,536 entries, in case statistics are enabled later. When that map is full, the
- *     data path increments its {@code no_memory} counter
+ * @param totals whether every flow gets packet and byte counters. If false, up to 65,536 entries are still provided, in
+ *     case statistics are enabled later. Overflows are counted as {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -54,15 +53,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. The index is resized only together with the flow
-     * table, so its size must follow from {@link #buckets}. The minimum leaves room for a busy target's connections in
-     * TIME-WAIT.
+     * Returns the number of buckets in the index of NAT source ports. It depends only on the flow table's size, because
+     * both maps are resized together. The minimum leaves room for connections in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** From this number of flows on, new UDP and DSR flows can be evicted, because their sources may be spoofed. */
+    /** Returns the flow count at which new UDP and DSR flows become evictable. Such flows may have spoofed sources. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

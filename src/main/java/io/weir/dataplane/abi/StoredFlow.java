@@ -16,7 +16,9 @@ import java.util.function.Predicate;
  */
 public final class StoredFlow {
 
-    /** How many low bits of {@link #place} hold a record's index within its bucket. See {@code bpf/flow/table.h}. */
+    /**
+     * The number of low bits in a flow table index that select the slot within a bucket. See {@code bpf/flow/table.h}.
+     */
     static final int WAY_BITS = 5;
 
     public static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -28,7 +30,7 @@ public final class StoredFlow {
     /** The byte offset of the current record in the bucket. */
     private int start;
 
-    /** The index in the flow table of the first record in {@link #bucket}. */
+    /** The flow table index at which {@link #bucket} starts. */
     private int firstPlace;
 
     /** Copies a bucket into this cursor. Call {@link #next} to move to the first record. */
@@ -57,7 +59,6 @@ public final class StoredFlow {
         return false;
     }
 
-    /** Stops and returns false as soon as the visitor returns false. */
     public boolean each(MemorySegment key, MemorySegment bucket, Predicate<StoredFlow> visitor) {
         load(key.get(ValueLayout.JAVA_INT, 0), bucket);
         while (next()) {
@@ -89,7 +90,7 @@ public final class StoredFlow {
         return target(getByte(FlowAbi.Flow.MODE), tunnel());
     }
 
-    /** Pass 0 for {@code mode} and {@code tunnel} if an earlier Weir version wrote the record without these fields. */
+    /** Returns the flow's target. Pass 0 for both arguments if the record's format is too old to have these fields. */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
         return new Flow.Peer(
@@ -158,7 +159,10 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the encoded {@link Tunnel}, or 0. Only DSR flows have one, stored in the field {@code client_hop}. */
+    /**
+     * Returns a DSR flow's encoded {@link Tunnel}, or 0 if there is none. DSR flows reuse the field {@code client_hop}
+     * for it.
+     */
     public int tunnel() {
         return hasMode(FlowAbi.MODE_DSR) ? getInt(FlowAbi.Flow.CLIENT_HOP) : 0;
     }

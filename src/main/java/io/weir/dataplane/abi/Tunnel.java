@@ -16,7 +16,7 @@ public final class Tunnel {
 
     private Tunnel() {}
 
-    /** Leaves the tunnel's source address unset, so the data path takes it from this host's route to the target. */
+    /** Encodes the tunnel to a target. The source address is left unset, so the data path takes it from the route. */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()
                 ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT

@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * A bitmap with which the data path quickly recognizes traffic that is not for Weir. All bits start as 1. Each current
- * or former VIP is hashed to one bit, which is cleared. If a packet's destination hashes to a bit that is still 1, the
- * destination cannot be a VIP. A listener that accepts any address clears all bits.
+ * An inverted Bloom filter that lets the data path quickly skip traffic that is not for a VIP. Each VIP hashes to one
+ * bit and clears it, so a set bit means "not a VIP". Removed VIPs stay in the filter. A wildcard listener clears all
+ * bits.
  */
 public final class VipFilter {
 

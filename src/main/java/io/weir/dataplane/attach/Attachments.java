@@ -93,7 +93,7 @@ public final class Attachments {
         return hooks;
     }
 
-    /** Unlike {@link #read}, this method changes no pin and no file. */
+    /** Returns the attached hooks by interface name, without modifying any pins or files. */
     public static Map<String, Image.Hook> attachedHooks(PinDirectory pins, TcHook tc) {
         Set<String> names = new TreeSet<>(tc.unpinned());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
@@ -168,7 +168,7 @@ public final class Attachments {
     }
 
     /**
-     * TC stays attached while the XDP mode changes, so that no packet is missed.
+     * Attaches the data path to an interface, or changes its XDP mode. TC handles the packets during a mode change.
      *
      * @throws DataplaneException if attaching fails; the interface then keeps its old mode
      */
@@ -255,7 +255,10 @@ public final class Attachments {
         });
     }
 
-    /** Only a new MTU can break a running XDP program. On a NIC without XDP, any change is a reason to retry. */
+    /**
+     * If XDP is running, reattach only after an MTU change, which can break it. Otherwise retry XDP after any change to
+     * the NIC.
+     */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();
         return runsXdp ? before.mtu() != now.mtu() : !before.equals(now);

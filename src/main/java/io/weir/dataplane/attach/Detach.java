@@ -55,8 +55,8 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the ARP and NDP entries of Weir's next hops, unless another data path is
-     * attached on this host. That data path may need the entries, and may have no running process to restore them.
+     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. Skipped if another Weir instance is
+     * attached on this host, because that instance may need the entries.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

@@ -28,7 +28,9 @@ public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
-    /** The buses of Xen and Hyper-V virtual NICs. Packets from other VMs arrive on them with partial checksums. */
+    /**
+     * The buses of Xen and Hyper-V virtual NICs. These NICs can deliver packets from other VMs with partial checksums.
+     */
     private static final Set<String> PARAVIRTUAL_BUSES = Set.of("xen", "vmbus");
 
     private ModeChoice() {}
@@ -47,7 +49,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir itself requests TC for loopback, so "set by :xdp-mode" would be wrong.
+        // Give a separate reason for loopback, where TC is Weir's choice and not the operator's.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }
@@ -104,12 +106,11 @@ public final class ModeChoice {
     }
 
     /**
-     * Loads the XDP program before it is attached. If loading and attaching were one step, a verifier error would look
-     * as if the driver had refused XDP.
+     * Loads the XDP program as a separate step, so that a verifier error is not mistaken for missing driver support.
      *
      * @param wanted the configured mode
-     * @return the chosen mode, or TC if the kernel refuses the program and the configured mode is {@code :auto}
-     * @throws DataplaneException if the kernel refuses the program of an explicitly configured mode
+     * @return {@code chosen}, or TC if loading fails in {@code :auto} mode
+     * @throws DataplaneException if loading fails in any other mode
      */
     public static Attachment loaded(NetworkLink link, XdpMode wanted, Attachment chosen, BpfObjects objects) {
         if (chosen.mode() == XdpMode.TC) {

@@ -26,11 +26,11 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Holds two kinds of packets. IP fragments wait for their datagram's first fragment. TCP segments wait until
-         * the target has acknowledged the PROXY header.
+         * Delays IP fragments until the first fragment arrives, and TCP segments until the target acknowledges the
+         * PROXY header.
          *
-         * <p>A held packet loops through the veth pair, and is checked again on each round. More rounds per second
-         * shorten the delay, but each round costs about 2 µs of CPU time. See {@code bpf/output/fragment_queue.h}.
+         * <p>The packets loop through a veth pair. A higher loop rate shortens the delay, but each pass costs about 2
+         * µs of CPU time. See {@code bpf/output/fragment_queue.h}.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,
@@ -64,7 +64,7 @@ public final class PacketDelayLoop {
     private final HostRecord record;
     private final BpfObjects objects;
 
-    /** The index of the veth interface into which the data path sends packets to delay them; 0 if there is none. */
+    /** The ifindex of the veth pair's sending end, or 0 if the pair does not exist. */
     private int txIndex;
 
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {
@@ -92,7 +92,10 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** The index 0 tells the data path that there is no veth. Writing an index also resets the fragment queue. */
+    /**
+     * Passes the veth's ifindex to the BPF programs; 0 means no veth. For the fragment queue, this also resets the
+     * queue's state.
+     */
     private void publish(int interfaceIndex) {
         txIndex = interfaceIndex;
         if (use == Use.TICK) {

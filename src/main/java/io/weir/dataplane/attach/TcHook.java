@@ -45,8 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // Earlier Weir versions did not detect a backported TCX, and attached filters instead. If such filters exist,
-        // keep using filters until the next detach. Otherwise both the old filter and the new link would run.
+        // If Weir's clsact filters are already attached, keep using them, because adding a TCX link would run the
+        // program twice. Older Weir versions attached filters on kernels with backported TCX.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -55,7 +55,10 @@ public final class TcHook {
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
-    /** A clsact filter has no pin that reveals it, so any interface that this data path owns may have one. */
+    /**
+     * Returns the interfaces that may have a Weir clsact filter. Filters cannot be pinned, so all of Weir's interfaces
+     * are candidates.
+     */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
@@ -97,7 +100,8 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Set the marker even if a filter was only replaced, because older Weir versions did not set it.
+            // Record that TC filters are attached. Do so even when replacing a filter, because older Weir versions kept
+            // no such record.
             pins.markFilters(true);
         }
     }

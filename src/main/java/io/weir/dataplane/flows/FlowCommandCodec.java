@@ -23,10 +23,10 @@ import java.util.function.Supplier;
 /** Converts between replicated flows and the data path's commands and records. Not thread-safe. */
 public final class FlowCommandCodec {
 
-    /** This cap is well below 2^31, where 32-bit time comparisons overflow. */
+    /** Caps a flow's age well below 2^31 jiffies, where 32-bit time comparisons overflow. */
     private static final long MAX_AGE_JIFFIES = 1L << 30;
 
-    /** The largest proxy number that fits in a flow record. It is never assigned. */
+    /** A reserved proxy number: the largest value that fits in a flow record. */
     private static final int UNKNOWN_PROXY = 0xffffff;
 
     private final Jiffies jiffies;

@@ -55,7 +55,10 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** The data path deletes the flows. A deletion from Java could race with a packet, and be counted twice. */
+    /**
+     * Asks the BPF program to delete the flows. Deleting from Java could race with a packet, so that a flow's end is
+     * counted twice.
+     */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             int protocol = flow.protocol().number();

@@ -43,12 +43,12 @@ record FlowEndpoints(MemorySegment struct) {
         return Optional.of(FlowEnds.PROXY.getInt(struct)).filter(number -> number != DiagnosisAbi.NO_PROXY);
     }
 
-    /** Reads a reason code from a field of the enclosing C struct, whose first member is {@code struct flow_ends}. */
+    /** Reads a reason code from {@code field}; empty for {@code NONE}. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** Reads a monotonic timestamp from {@code field} of the enclosing C struct, and converts it to wall-clock time. */
+    /** Reads a monotonic timestamp, and converts it to wall-clock time. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

@@ -31,10 +31,9 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/** Reads the kernel's flow table. */
 public final class FlowTable {
 
-    /** This many buckets take 270 KB, and stay in a core's cache. */
+    /** Keeps each read at 270 KB, which fits in a CPU core's cache. */
     private static final int BUCKETS_PER_READ = 128;
 
     private final BpfMaps maps;
@@ -106,7 +105,10 @@ public final class FlowTable {
         });
     }
 
-    /** Returns the source addresses that flows use for NAT or tunnels, as keys of the BPF map {@code sources}. */
+    /**
+     * Returns the ids of the NAT and tunnel source addresses that are in use. The ids are keys of the BPF map {@code
+     * sources}.
+     */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {

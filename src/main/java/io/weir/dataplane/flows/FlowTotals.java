@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 
-/** Reads the packet and byte counts of flows from a map, by each flow's index in the flow table. Not thread-safe. */
+/** Reads per-flow packet and byte counts from a BPF map. Not thread-safe. */
 public final class FlowTotals {
 
     private static final int RECENT_BYTES_BITS = 22;
@@ -30,10 +30,10 @@ public final class FlowTotals {
     }
 
     /**
-     * Adds up a flow's counts from two places. The data path counts in the flow record, and moves the counts to the BPF
-     * map {@code totals} before they overflow. See bpf/flow/totals.h.
+     * Returns a flow's packet and byte counts: {@code recent} plus the entry in the BPF map {@code totals}. See
+     * bpf/flow/totals.h.
      *
-     * @param recent the counts that are still in the flow record
+     * @param recent the small counters in the flow record, which are flushed to the map before they overflow
      */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());

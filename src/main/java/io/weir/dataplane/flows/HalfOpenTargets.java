@@ -15,12 +15,11 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target, so that a drain can wait for them. Half-open flows do not count as active
- * flows, but they can last just as long. Examples are an unanswered UDP flow, and a TCP connection that is stored as
- * half-open because the flow table was full.
+ * Counts each target's half-open flows, so that a drain can wait for them. Such flows can be long-lived, for example
+ * one-way UDP streams. Not thread-safe.
  *
- * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
- * scan runs at most once a second, and less often for a large table. Not thread-safe.
+ * <p>Per-proxy counts need a blocking scan of the flow table. The scan therefore runs at most once a second, and less
+ * often for a large table.
  */
 public final class HalfOpenTargets {
 
@@ -54,12 +53,18 @@ public final class HalfOpenTargets {
         this.counters = new Counters(maps);
     }
 
-    /** Call this before counting the active flows. Otherwise a flow that becomes active in between is missed. */
+    /**
+     * Counts a target's half-open flows. Call this before counting active flows, or a flow that becomes active between
+     * the two calls is missed.
+     */
     public long on(int target) {
         return counters.halfOpen(target);
     }
 
-    /** May return too high a count: while table scans are paused, it returns the target's total for all proxies. */
+    /**
+     * Counts the half-open flows from one proxy to a target. If it is too soon for another table scan, may return the
+     * total for all proxies instead.
+     */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
             return 0;
@@ -90,8 +95,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * A drain does not wait for idle flows. For example, a PROXY header is never acknowledged if this node loses the
-     * VIP during the handshake. That flow then stays in the table for hours.
+     * Whether a flow has been idle for so long that a drain should ignore it. For example, a failover during the
+     * handshake can leave a flow in the table for hours.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
@@ -101,8 +106,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * A stray packet, such as a client's RST after a failover, creates a DSR flow that no later packet confirms. Such a
-     * flow stays in the table for hours, so a drain must not wait for it.
+     * Whether a DSR flow was created by a stray mid-connection packet, such as an RST after a failover. A drain ignores
+     * these flows, because they can linger for hours.
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)

@@ -25,14 +25,13 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The BPF map {@code persistence}, which remembers each client's server. Both Java and the data path write to the map,
- * so Java can overwrite an entry that the data path has just stored. The periodic scan of the flow table repairs such
- * an entry, because it stores each flow's server again.
+ * The BPF map {@code persistence}, which remembers each client's server. A write from Java can overwrite a concurrent
+ * write from BPF. The periodic scan of the flow table repairs such lost updates.
  *
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** An entry from a peer is backdated, so that it is not sent back as a recent change. */
+    /** How far to backdate an entry received from a peer, so that the entry is not sent back as a recent change. */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

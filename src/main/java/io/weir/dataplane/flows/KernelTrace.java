@@ -136,7 +136,7 @@ final class KernelTrace implements Inspection.Trace {
         if (action == DiagnosisAbi.TRACE_DROPPED) {
             return Verdict.DROPPED;
         }
-        // A packet counts as forwarded if the data path sent it, even back to its sender, or if it passed egress.
+        // FORWARDED also covers packets that are sent back to their sender, and packets that pass the egress hook.
         return isSent || hook == DiagnosisAbi.TRACE_EGRESS ? Verdict.FORWARDED : Verdict.PASSED;
     }
 

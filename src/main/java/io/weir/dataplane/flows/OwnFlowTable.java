@@ -41,8 +41,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // A new table id tells the peers that this node has lost its flows. A resize replaces the flow map but keeps
-        // the flows, so derive the id from the target map instead.
+        // Peers treat a new table id as the loss of all flows. So use the id of the target map, which a resize does not
+        // replace.
         this.table = boot() ^ maps.map(MapShape.TARGETS).info().id();
     }
 
@@ -95,8 +95,7 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     /**
-     * Excludes UDP flows that have timed out, because the peers were told that these flows closed. If such a flow
-     * becomes active again, the peers receive it as a new flow.
+     * Whether to replicate a flow. Timed-out UDP flows are excluded, because the peers already regard them as closed.
      */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();

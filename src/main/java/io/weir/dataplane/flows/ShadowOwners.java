@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Numbers the peers that replicate flows to this node, starting at 1. Before any flow uses a number, the peer's name is
- * stored under that number in a BPF map, which survives a crash. Not thread-safe.
+ * Assigns an id, starting at 1, to each peer that replicates flows to this node. An id is saved in a BPF map before its
+ * first use, so that it survives a crash. Not thread-safe.
  */
 final class ShadowOwners {
 
@@ -96,7 +96,7 @@ final class ShadowOwners {
         return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
-    /** Does nothing if all peer numbers are taken. In that case, the peer's flows are not stored either. */
+    /** Records the id of a peer's flow table. Does nothing if there is no room for another peer. */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));
     }

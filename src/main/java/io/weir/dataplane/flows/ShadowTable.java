@@ -45,9 +45,9 @@ public final class ShadowTable implements Shadows {
     private Consumer<List<FlowRecord>> unknownFlows = _ -> {};
 
     /**
-     * Removes the replicas for which an earlier Weir process has left no peer name.
+     * Opens the table, and removes leftover replicated flows whose peer is unknown.
      *
-     * @param createPortIndex called before the first flow with a translated source port is stored
+     * @param createPortIndex called before the first source NAT flow is stored
      */
     public ShadowTable(
             BpfMaps maps,
@@ -123,7 +123,7 @@ public final class ShadowTable implements Shadows {
         return new Result(stored[0], kept, refused, unknown);
     }
 
-    /** Uses a loop, because this may check every replicated flow, and streams are slow without the C2 compiler. */
+    /** Avoids streams, because this is a hot path and Weir runs without the C2 JIT compiler. */
     private static boolean hasSourceNat(List<FlowRecord> flows) {
         for (FlowRecord flow : flows) {
             if (flow.source().isPresent()) {
@@ -207,7 +207,11 @@ public final class ShadowTable implements Shadows {
         return number.isEmpty() ? 0 : walk(order, Set.of(number.getAsInt()), filter);
     }
 
-    /** Runs a command on the matching replicas of the peers with these numbers. Returns how many were changed. */
+    /**
+     * Runs the command {@code order} on replicated flows, and returns how many flows it changed.
+     *
+     * @param numbers the ids of the peers whose flows are visited
+     */
     private long walk(int order, Set<Integer> numbers, Predicate<FlowRecord> filter) {
         long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(maps);

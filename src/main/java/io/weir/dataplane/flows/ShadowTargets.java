@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that no replicated flow used in the last scan. Storing the used targets instead could take
-     * unbounded memory, because peers may use targets that are not configured here.
+     * The configured targets that no replicated flow used in the last scan. The set holds unused targets instead of
+     * used ones, so that the configuration limits its size.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Builds the error message for a missing data path. It suggests other pin paths, taken from {@link HostRecord}. */
+/** Builds the error message for a pin path that has no data path. The message suggests other pin paths. */
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");
@@ -29,12 +29,12 @@ public final class DataPathLocations {
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
             return notFound(pinPath, HostRecord.pinned());
-        } catch (DataplaneException unreadable) { // the records are only a hint, so ignore this error
+        } catch (DataplaneException unreadable) { // the records only add hints to the message
             return notFound(pinPath, List.of());
         }
     }
 
-    /** In a separate mount namespace, the host's BPF file system may be invisible. */
+    /** Whether this process has its own mount namespace, which may hide the host's BPF file system. */
     private static boolean hasOwnMounts() {
         try {
             return !Files.readSymbolicLink(Path.of("/proc/self/ns/mnt"))

@@ -72,7 +72,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // The members of a bond or bridge also carry its VLANs, so check each interface's master too.
+        // A VLAN can be configured on the interface itself, or on its master (a bond or bridge).
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -166,7 +166,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     static boolean takesFrames(String driver, boolean runsNative) {
-        // A veth accepts redirects only if its other end has XDP or GRO. Weir cannot check that, so veth is not listed.
+        // REDIRECT_DRIVERS omits veth. A veth accepts redirects only if its other end has XDP or GRO, and Weir cannot
+        // check that.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));
     }
 }

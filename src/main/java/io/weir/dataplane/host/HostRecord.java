@@ -47,7 +47,12 @@ public final class HostRecord {
     private final LineFile file;
     private final List<Entry> entries = new ArrayList<>();
 
-    /** A change to an object of some kind, such as a sysctl, with the object's name and its previous value. */
+    /**
+     * One change to the host, for example to a sysctl.
+     *
+     * @param subject the name of the changed object
+     * @param before the object's value before the change
+     */
     public record Entry(String kind, String subject, String before) {}
 
     public HostRecord(Path pinPath) {
@@ -108,14 +113,14 @@ public final class HostRecord {
     public Optional<String> elsewhere() {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
-                // The link of a deleted interface reports the index 0.
+                // A BPF link reports the interface index 0 if its interface was deleted.
                 .filter(_ -> pins.links().values().stream()
                         .anyMatch(pin -> BpfLink.info(pin).interfaceIndex() != 0))
                 .map(cookie -> "is attached in another network namespace: enter that namespace ("
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Records the current network namespace. This creates the file, so other Weir instances can find this instance. */
+    /** Writes the current network namespace to the record file. Other Weir instances find this one by that file. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }
@@ -148,7 +153,6 @@ public final class HostRecord {
         }
     }
 
-    /** Returns the entries of one kind, in the order in which they were added. */
     public List<Entry> entries(String kind) {
         return entries.stream().filter(entry -> entry.kind().equals(kind)).toList();
     }
@@ -163,7 +167,10 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Call this before making the changes. Only an object's first entry is kept, as it has the original value. */
+    /**
+     * Records changes to the host. Call this before making them. An object that is already recorded is skipped, so that
+     * the record keeps its original value.
+     */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

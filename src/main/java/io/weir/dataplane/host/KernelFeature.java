@@ -31,8 +31,8 @@ public enum KernelFeature {
     }
 
     /**
-     * Returns empty if this thread may not load BPF programs. Without a JIT, only {@link #JIT} is reported, because
-     * other probes would fail just for that reason.
+     * Returns the features that the kernel lacks, or empty if this thread may not load BPF programs. If the JIT is
+     * missing, the list has only {@link #JIT}, because other probes need the JIT.
      */
     static Optional<List<KernelFeature>> missing() {
         return KernelProbes.ifPermitted()

@@ -40,7 +40,10 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
                         : ": install a newer kernel; Linux 6.1 has all required features"));
     }
 
-    /** Blames the kernel only if this process has all capabilities, since a missing one also causes a refusal. */
+    /**
+     * Returns a message that the kernel does not support a BPF program. Empty if this process lacks a capability,
+     * because that could be the real cause.
+     */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

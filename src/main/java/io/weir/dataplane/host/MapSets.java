@@ -49,7 +49,7 @@ public record MapSets(Path root) {
         return new Opened(own().map(MapSets::open).orElse(Map.of()), true);
     }
 
-    /** Lists the other sets that may still hold flows. They come from another version or an aborted migration. */
+    /** Lists the map directories that another version or an aborted migration has left. They may hold flows. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
@@ -87,7 +87,7 @@ public record MapSets(Path root) {
         rename(root.resolve(AbiCheck.hash() + MAKING), next());
     }
 
-    /** Call this once the flows of the other directories have been copied to {@link #own}. */
+    /** Marks the other map directories as obsolete. Call this after copying their flows to {@link #own}. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);

@@ -46,8 +46,8 @@ public final class NextHopNeighbours {
     }
 
     /**
-     * Makes the kernel keep these next hops resolved, and releases the ones that are no longer wanted. The first call
-     * also releases unwanted entries of earlier Weir processes, unless another Weir instance shares the host.
+     * Makes the kernel keep these next hops resolved, and releases the neighbour entries of former next hops. If no
+     * other Weir instance shares the host, the first call also cleans up entries from before a restart.
      */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
@@ -71,7 +71,10 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all of Weir's neighbour entries, and returns their count. A running node recreates those it needs. */
+    /**
+     * Releases all neighbour entries that Weir has marked, and returns their count. A Weir instance that is still
+     * running will add its entries again.
+     */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> ours = byHop(table);

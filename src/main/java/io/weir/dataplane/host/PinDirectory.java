@@ -151,7 +151,7 @@ public record PinDirectory(Path root) {
         return !Files.isDirectory(pin);
     }
 
-    /** False for the mount point of the BPF file system, and if this user may not write to the parent directory. */
+    /** Whether the pin directory can be removed. It must not be the mount point, and its parent must be writable. */
     private boolean isRemovable() {
         Path parent = root.getParent();
         return parent != null && Pins.isBpfFileSystem(parent) && Files.isWritable(parent);
@@ -187,7 +187,6 @@ public record PinDirectory(Path root) {
         return String.valueOf(path.getFileName());
     }
 
-    /** Usually root has created the directory, and Weir now runs as a service user. */
     private static String notReadable(Path directory) {
         boolean isSubdirectory = MapSets.isSet(directory) || name(directory).equals(LINKS);
         Path dataPath = isSubdirectory ? directory.resolve("..").normalize() : directory;

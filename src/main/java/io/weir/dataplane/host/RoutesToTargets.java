@@ -38,7 +38,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /** Like {@link #to}, but includes targets on this host, as translation between IPv4 and IPv6 requires. */
+    /** Returns the route to a target, even if the target is on this host. IPv4/IPv6 translation needs such routes. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));

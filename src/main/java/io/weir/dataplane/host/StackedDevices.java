@@ -56,7 +56,7 @@ public final class StackedDevices {
         prepared = present;
     }
 
-    /** Call this before detaching the data path. See {@link Sysctls#closeLocalnet}. */
+    /** Restores {@code route_localnet} on the interface's VRRP devices. Call this before detaching the data path. */
     public void closeLocalnet(String name) {
         above(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)
@@ -69,15 +69,15 @@ public final class StackedDevices {
     }
 
     /**
-     * Only keepalived's macvlans may get {@code route_localnet}. They are in private mode, so all their packets pass
-     * the data path, which drops spoofed loopback addresses. Bridges and ordinary macvlans also receive packets that
-     * bypass the data path.
+     * Whether the device is one of keepalived's macvlans. Enabling {@code route_localnet} on these is safe: they are in
+     * private mode, so the data path sees all their packets and drops spoofed loopback addresses. On a bridge or an
+     * ordinary macvlan, packets can bypass the data path.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 
-    /** Ignores the error if the device was deleted or has no IPv6. */
+    /** Changes a device's sysctls. Ignores the error if the device was deleted or has no IPv6. */
     private static void set(NetworkLink device, Consumer<String> change) {
         try {
             change.accept(device.name());

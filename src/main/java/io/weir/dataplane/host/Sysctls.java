@@ -247,7 +247,10 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         return changed;
     }
 
-    /** Copies a sysctl's original value from another instance's record, because this instance may detach last. */
+    /**
+     * Copies a sysctl's original value from another Weir instance's record. The last instance to detach restores the
+     * sysctl, so every instance needs that value.
+     */
     private void inherit(String path) {
         record.others().stream()
                 .flatMap(other -> other.find(KIND, path).stream())

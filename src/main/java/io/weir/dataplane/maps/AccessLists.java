@@ -56,7 +56,11 @@ final class AccessLists {
         writtenIds.add(list.id());
     }
 
-    /** @param isComplete false if the BPF map may hold lists that this process did not write */
+    /**
+     * Deletes the access lists whose ids are not in {@code used}.
+     *
+     * @param isComplete whether {@code writtenIds} is known to include every list in the BPF map
+     */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {
             map.removeIf((key, _) -> !used.contains(read(key, AccessKey.LIST)));

@@ -53,7 +53,8 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
+     * @param addFlows adds the VIPs of existing flows when the VIP filter is rebuilt. A flow can still use the VIP of a
+     *     removed listener
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());
@@ -71,7 +72,7 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Call this after a configuration change is fully written. */
+    /** Deletes unused access lists and proxy options. Call this after a configuration change is fully written. */
     public void tidy() {
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);

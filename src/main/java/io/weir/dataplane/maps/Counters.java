@@ -119,9 +119,10 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Visits the per-proxy counters of each target, once for each CPU. A target has slots for only a few proxies.
+     * Visits the per-proxy counters of each target, once for each CPU. A target's map entry has slots for only a few
+     * proxies. Further proxies are counted in the map {@code connections}.
      *
-     * @return true if a target has no free slot. The map {@code connections} then holds the counters of further proxies
+     * @return true if any target's slots are full, so that the caller must read {@code connections} too
      */
     private boolean forEachProxySlot(Set<Integer> indices, Field field, BiConsumer<Place, MemorySegment> visitor) {
         BpfMap map = maps.map(MapShape.TARGET_COUNTERS);
@@ -367,7 +368,11 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
                 .sum();
     }
 
-    /** Counts the reports lost to a rate limit or a full ring buffer. {@code budget} is an enum budget_number. */
+    /**
+     * Counts the data path's reports that were lost to a rate limit or a full ring buffer.
+     *
+     * @param budget the kind of report, as a value of {@code enum budget_number}
+     */
     public long omitted(int budget) {
         BpfMap map = maps.map(MapShape.OMITTED);
         return sum(map, map.get(budget));

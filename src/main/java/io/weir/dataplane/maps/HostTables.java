@@ -102,8 +102,8 @@ public final class HostTables {
     }
 
     /**
-     * Also fills a small cache of MACs in the map {@code settings}. If two interfaces need the same cache slot, the
-     * interface that runs Weir's XDP program gets it.
+     * Writes this host's MAC addresses to the map {@code local_macs}, and to a small cache in the map {@code settings}.
+     * If two interfaces collide in the cache, an interface that runs Weir's XDP program has priority.
      */
     private void writeLocalMacs(HostLinks host, Set<String> withXdp) {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
@@ -131,7 +131,7 @@ public final class HostTables {
         maps.map(MapShape.OWN_ADDRESSES).replaceKeys(listed, NodeAbi.OwnAddress::encode);
     }
 
-    /** Stores the MACs of each VIP's servers on other hosts. See {@code bpf/endpoint.h}. Thread-safe. */
+    /** For each VIP, stores the MAC addresses of its remote servers. See {@code bpf/endpoint.h}. Thread-safe. */
     public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
         List<MemorySegment> wanted = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** For every 16 slots in a Maglev table, the table's list of targets has room for one entry. */
+    /** Dividing a Maglev table's size by this number gives the capacity of the table's target list. */
     private static final int SLOTS_PER_ENTRY = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */

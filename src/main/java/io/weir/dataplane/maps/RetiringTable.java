@@ -15,7 +15,7 @@ import java.util.function.Function;
 /** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** Each interface has an extra entry with this unused proxy number, so that it is listed even without proxies. */
+    /** A placeholder proxy id. It lets the map list an interface that has no proxies. */
     private static final int NO_PROXY = 0;
 
     Map<Integer, Set<Integer>> read() {

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 /** The maps {@code services} and {@code ranges}, which hold the listeners, and {@code routes} for source routes. */
 final class ServiceTable {
 
-    /** The number of bits before the prefix in a route's LPM key. They hold the proxy and the address family. */
+    /** The bits that the proxy id and the address family occupy in a route's LPM key, before the client prefix. */
     private static final int SCOPE_BITS = 32;
 
     /** The number of bits before the port in the LPM key of a port range. */

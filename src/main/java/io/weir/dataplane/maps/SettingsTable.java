@@ -54,8 +54,10 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Writes the settings that the data path needs before its first packet. {@code buckets} is the size of the existing
-     * flow table. If that table was created for a different :max-connections, the old flow limits stay.
+     * Writes the settings that the data path needs before its first packet.
+     *
+     * @param buckets the actual size of the flow table. If it does not match {@code sizes}, any existing flow limits
+     *     stay unchanged
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
@@ -81,8 +83,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which the table is nearly full. Near this count, idle flows are removed as soon as they
-     * time out, and new UDP flows can be evicted like half-open connections.
+     * Sets the flow count at which the table is considered nearly full. As the table approaches this count, the data
+     * path frees timed-out flows sooner, and may evict new UDP flows.
      */
     public void writeHighWatermark(int flows) {
         write(Settings.HIGH_WATERMARK, flows);
@@ -94,7 +96,7 @@ public final class SettingsTable implements AutoCloseable {
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
-        write(Settings.EXPIRY_PAUSED_UNTIL, until | 1); // odd, because 0 means no pause
+        write(Settings.EXPIRY_PAUSED_UNTIL, until | 1); // "| 1" avoids the value 0, which means no pause
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -141,7 +143,7 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.SEED, parameters.seed());
     }
 
-    /** The parameters of individual interfaces and targets are left empty, because other maps hold them. */
+    /** Reads the global settings. Per-interface and per-target fields stay empty, because other maps hold them. */
     public Image.Parameters parameters() {
         Jiffies jiffies = jiffies();
         long flags = read(Settings.FLAGS);
@@ -237,7 +239,7 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** VIPs are never removed from the filter, because flows can outlive their listener. */
+    /** Adds an address to the VIP filter. Addresses are never removed, because flows can outlive their listener. */
     void addToVipFilter(Optional<IpAddress> address) {
         // Lock the class, not this object, because the replication thread writes through its own SettingsTable.
         synchronized (SettingsTable.class) {

@@ -16,7 +16,7 @@ final class SniTable {
     private final BpfMap counts;
     private final ServiceTable services;
 
-    /** Orphans are the counters of removed proxies. A crashed Weir process may have left some behind. */
+    /** Whether counters of removed proxies may remain. Starts as true, because a crash can leave some behind. */
     private boolean mayHaveOrphans = true;
 
     SniTable(BpfMaps maps, ServiceTable services) {
@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Schedules {@link #forgetOrphans} for the next change of an SNI route. A configuration change removes listeners
-     * before routes, so the cleanup runs once for the whole change.
+     * Notes that a proxy's SNI counters may now be unused. They are deleted when an SNI route next changes, so that
+     * many removed listeners need only one cleanup.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

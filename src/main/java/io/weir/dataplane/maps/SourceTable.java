@@ -30,7 +30,10 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** A number is not reused for this long, so that the caller has time to store it in a flow, listener or target. */
+    /**
+     * How long a source address's number stays reserved after {@link #number} returns it. This gives the caller time to
+     * store the number in a BPF map.
+     */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -39,7 +42,7 @@ public final class SourceTable {
     private final Map<IpAddress, Integer> numbers = new HashMap<>();
     private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
 
-    /** @param used supplies the numbers that flows, listeners or targets use; called only when the table is full */
+    /** @param used supplies the ids of the source addresses still in use; called only when the table is full */
     public SourceTable(BpfMaps maps, Supplier<Set<Integer>> used) {
         this.sources = maps.map(MapShape.SOURCES);
         this.settings = maps.map(MapShape.SETTINGS);
@@ -49,7 +52,7 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never removes an address to make room for another. For callers that add few addresses. */
+    /** Creates a table that never evicts an address. Use it only to add a few addresses. */
     public SourceTable(BpfMaps maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }

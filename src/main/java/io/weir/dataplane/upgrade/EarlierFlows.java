@@ -22,10 +22,10 @@ interface EarlierFlows {
     /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
 
-    /** Whether this flow is still established in the pre-upgrade maps. Also true if the maps cannot tell. */
+    /** Whether this flow is still established in the pre-upgrade maps. Returns true if that is unknown. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** The names of the maps show which Weir version's flow format they have. */
+    /** Chooses the reader for the old maps. Their names show which flow format they use. */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? new RecordedFlows(source) : new PairedFlows(source.maps());
     }

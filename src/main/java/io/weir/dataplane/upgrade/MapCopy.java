@@ -15,7 +15,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.Set;
 
-/** Copies the entries of one BPF map to another. The source map may have an earlier ABI. */
+/** Copies the entries of one BPF map to another. The source map may have an older version's struct layouts. */
 final class MapCopy {
 
     private static final int BATCH = 4096;
@@ -110,7 +110,7 @@ final class MapCopy {
         return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
-    /** The destination map must not be in use yet. Fields that are not copied keep their values there. */
+    /** Copies counters, and leaves the destination's other fields unchanged. The destination must not be in use. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
@@ -142,7 +142,7 @@ final class MapCopy {
         }
         int lost = 0;
         for (int i = 0; i < count; i++) {
-            // Retry one entry at a time. An entry that already exists was written by the failed batch.
+            // Retry each entry of the failed batch. Ignore EEXIST, because the batch may have written some entries.
             try {
                 to.update(key(batchKeys, i), value(batchValues, i), to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
             } catch (KernelException refused) {

@@ -149,7 +149,7 @@ final class Migration {
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
-    /** Copies the flows to the new table. A flow that is already there is copied only if its state is outdated. */
+    /** Copies the flows to the new table. An existing copy is overwritten only if its state is outdated. */
     void copyFlows() {
         // Skip ended flows, except those that an operator deleted: the new data path must keep rejecting their packets.
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
@@ -199,7 +199,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a running clock in jiffies. One reading would become outdated, because a copy takes seconds. */
+    /** Returns a supplier of the current time in jiffies. A fixed time would not do, as a migration takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -208,14 +208,12 @@ final class Migration {
     }
 
     /**
-     * Closes the flows that expired in the old maps after they had been copied to the new table. Call {@link #complete}
-     * on all migrations first.
+     * Closes the copies of flows that have expired in the old maps. Call {@link #complete} on all migrations first.
      *
-     * <p>A flow counts as expired if it is in the new table but in no old map. That rule does not hold if the new table
-     * was already in use before the copy: a live flow that began in the new table is in no old map either. In that case
-     * this method does nothing, so that no live flow is closed.
+     * <p>A flow counts as expired if only the new table has it. This method does nothing if the new table carried
+     * traffic before the copy, because live flows could then look expired.
      *
-     * @param earlier the migrations from all old sets of maps. There can be several sets after an interrupted upgrade
+     * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {

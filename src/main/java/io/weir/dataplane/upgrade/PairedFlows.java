@@ -26,14 +26,14 @@ import java.util.function.Consumer;
 final class PairedFlows implements EarlierFlows {
 
     /**
-     * An established flow is busy if its client sent a packet within this many seconds. For a busy flow, only the
-     * client-to-target entry is read, which saves the lookup of the target-to-client entry.
+     * If an established flow's client sent a packet within this many seconds, the flow's target-to-client entry is not
+     * read. This saves a map lookup.
      */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
 
-    /** Caches the table readers for {@link #has}. Creating one parses the BTF, which is slower than the lookup. */
+    /** Caches the table readers for {@link #has}, because creating a reader parses the BTF, which is slow. */
     private final Map<IpAddress.Family, Entries> lookups = new EnumMap<>(IpAddress.Family.class);
 
     PairedFlows(Map<String, BpfMap> maps) {
@@ -135,8 +135,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    // "value" is the flow's target-to-client entry. In that entry, the field "proxy" is reused for the
-                    // low bytes of the ACK number.
+                    // A target-to-client entry ("value") stores the ACK number's low bytes in its "proxy" field.
                     replied ? number(value, "proxy") : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
@@ -200,7 +199,7 @@ final class PairedFlows implements EarlierFlows {
         return new EarlierFlow(
                 peer(layout, "client", "client_port", entry, family),
                 vip,
-                vip, // stands in for the target's address, which is unused: targets are found by index
+                vip, // a placeholder for the target's address; only the target's index is used
                 layout.field("protocol").getInt(entry),
                 switch (state) {
                     case ESTABLISHED -> FlowState.GUEST;

@@ -60,7 +60,10 @@ final class RecordedFlows implements EarlierFlows {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** Also accepts records of Weir's third release. They lack only {@code probes}, which an upgrade does not read. */
+    /**
+     * Whether a flow record has the current layout, or that of Weir's third release. The third release lacks only the
+     * field {@code probes}, which an upgrade does not read.
+     */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());
         thirdRelease.removeIf(field -> field.name().equals("probes"));

@@ -76,7 +76,7 @@ record StructCopy(List<Piece> pieces) {
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /** A per-CPU value has {@code copies} consecutive structs. Bytes outside the copied fields stay unchanged. */
+    /** Copies the fields of {@code copies} consecutive structs. Other bytes of the destination stay unchanged. */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

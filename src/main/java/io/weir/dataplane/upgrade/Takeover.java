@@ -61,7 +61,10 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** The second pass of a {@link Migration} looks back this many extra seconds, because the BPF clock lags. */
+    /**
+     * A {@link Migration}'s second pass copies the flows created since its first pass. The cutoff time is moved back by
+     * this margin, because the BPF clock lags.
+     */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -125,8 +128,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // refusal() loads the SNI program, and so creates its maps. Ignore the result, because a refused program
-            // affects only SNI routes.
+            // Load the SNI program in order to create its maps. Continue even if the kernel refuses the program,
+            // because only SNI routes need it.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -137,7 +140,7 @@ public final class Takeover implements AutoCloseable {
         pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies);
         if (hasSniMaps) {
-            DelayedBinding.start(objects); // start this after copy(), so that it reuses the old SYN cookie secret
+            DelayedBinding.start(objects); // must follow copy(), which carries over the SYN cookie secret
         }
         begin(jiffies);
         pauseExpiry(sources, jiffies);
@@ -182,8 +185,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Copies everything from the newest set of old maps into the new maps. From the other old sets, copies only the
-     * flows that the new flow table lacks or holds with an outdated state.
+     * Copies the old maps into the new maps. If there are several old sets of maps, the newest set is copied in full.
+     * The others only supply missing flows and newer flow states.
      */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> olderSets = new ArrayList<>(sources);
@@ -237,8 +240,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // Measuring the tick rate requires a running expiry timer. The timer needs timeouts in ticks, so first assume
-        // the highest possible rate, with which no flow expires early. Correct the timeouts after measuring.
+        // The expiry timer must run before HZ can be measured, but its timeouts depend on HZ. So start with timeouts
+        // for the highest possible HZ, which never expire a flow early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());
@@ -274,8 +277,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer frees such
-     * flows early only if the table is at least half full. A high watermark of 0 makes the table look full.
+     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. This method temporarily sets
+     * the high watermark to 0, which makes the expiry timer free such flows early.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);

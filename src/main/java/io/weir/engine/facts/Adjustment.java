@@ -53,7 +53,7 @@ public record Adjustment(
         return halfOpenShare.isPresent() ? result.halfOpen(halfOpenShare.getAsDouble()) : result;
     }
 
-    /** Omits the targets that have their configured weight. */
+    /** Returns the weight adjustment of each target. Targets that need no adjustment are omitted. */
     static Map<ProxyTarget, Adjustment> all(State state, long now) {
         Conditions conditions = state.conditions();
         Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().own(), own -> own.status() == Status.UNKNOWN);

@@ -98,7 +98,10 @@ public record CheckResults(
         return failures;
     }
 
-    /** This node may leave the health checks of an undisputed target to its peers. */
+    /**
+     * Whether this node's check finds the target healthy, and no node reports a failed check. If so, this node may
+     * leave further checks to its peers.
+     */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());

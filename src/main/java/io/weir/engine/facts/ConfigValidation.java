@@ -32,7 +32,7 @@ final class ConfigValidation {
 
     private ConfigValidation() {}
 
-    /** Skips the proxies that are already running unchanged. */
+    /** Validates a configuration. Per-proxy checks are skipped for unchanged proxies. */
     static Desired checked(Desired desired, State state) {
         Map<String, Proxy> named = state.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
         Function<Proxy, Optional<Proxy>> previous = proxy -> Optional.ofNullable(named.get(proxy.name()));
@@ -52,8 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in each access list that only names a file, by copying the prefixes from a running proxy. This method never
-     * opens the file, because API callers must not be able to make the node read arbitrary files.
+     * Fills in the prefixes of file-based access lists. The prefixes are copied from a running proxy that uses the same
+     * file. The file is never opened here, so that API callers cannot make the node read arbitrary files.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
@@ -116,8 +116,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // A new route that selects clients by host name needs a finished DNS lookup of that name. The lookup need
-            // not have found an address.
+            // Refuse a new route if its source host name has not been looked up yet. An empty DNS result is accepted.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

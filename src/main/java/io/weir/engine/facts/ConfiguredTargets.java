@@ -21,7 +21,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Includes the former addresses of host names, because DNS may return them again. */
+    /** Returns all targets, including the former addresses of host names, because DNS may return those again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(observed.endpoints(proxy), observed.formerEndpoints(proxy))
@@ -29,7 +29,7 @@ final class ConfiguredTargets {
                 .collect(Collectors.toSet());
     }
 
-    /** For speed, compares only the proxies and routes that have changed. */
+    /** Returns the targets that a configuration change removes. For speed, skips unchanged proxies and routes. */
     static Set<ProxyTarget> removed(Desired before, Desired after, Observed observed) {
         int[] positions = Alignment.of(before.proxies(), after.proxies());
         Map<String, Proxy> changed = new HashMap<>();
@@ -75,7 +75,7 @@ final class ConfiguredTargets {
         return gone;
     }
 
-    /** Returns the endpoints of the groups that were removed or changed. Other groups may still use them. */
+    /** Returns the endpoints that may have become unused, because their group was removed or changed. */
     private static Set<Endpoint> candidates(List<Group> earlier, List<Group> later, Observed observed) {
         int[] positions = Alignment.of(later, earlier);
         Set<Endpoint> candidates = new HashSet<>();

@@ -41,7 +41,7 @@ public sealed interface Event {
 
     record AddProxy(Proxy proxy) implements Command {}
 
-    /** Established connections continue. */
+    /** Removes a proxy. Its established connections continue. */
     record RemoveProxy(String name) implements Command {}
 
     record AddRoute(String proxy, SourceRoute route) implements Command {}
@@ -52,7 +52,7 @@ public sealed interface Event {
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
-     * Applies to the proxy's default group if {@code source} and {@code hostname} are both empty.
+     * Sets a target's weight. If {@code source} and {@code hostname} are empty, the proxy's default group is used.
      *
      * @param hostname the name of an SNI route, normalized as in {@link SniRoute}
      * @param target the target's destination as text, or the target's configured name
@@ -164,8 +164,8 @@ public sealed interface Event {
         /**
          * Merges this event with an older queued event of the same type. By default, the older event is discarded.
          *
-         * <p>The merge must be associative: {@code c.after(b.after(a))} must have the same effect as {@code
-         * c.after(b).after(a)}. The engine's queue keeps the order of facts, but merges neighbours in any grouping.
+         * <p>The engine's queue requires an associative merge: {@code c.after(b.after(a))} must have the same effect as
+         * {@code c.after(b).after(a)}.
          */
         default Fact after(Fact earlier) {
             return this;
@@ -218,7 +218,7 @@ public sealed interface Event {
         }
     }
 
-    /** Signals any change of links, addresses, routes or neighbours, even one that causes no other event. */
+    /** Signals any change of links, addresses, routes or neighbours. */
     record NetworkChanged() implements Fact {}
 
     /**

@@ -44,7 +44,7 @@ public final class Failovers {
     }
 
     /**
-     * Returns the same state instance if no drain starts or ends.
+     * Starts and ends the drains for {@code :failback false}. Returns {@code state} itself if nothing changes.
      *
      * @param planned the proxies with the weights that were computed for this state
      */
@@ -69,8 +69,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A target can be in several groups of the proxy, but has only one drain for all of them. So keep the target
-        // drained as long as any group uses a backup in its place.
+        // A drain applies to all of the proxy's groups. So end a target's drain only if no group has replaced the
+        // target with a backup.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
@@ -101,7 +101,10 @@ public final class Failovers {
         return state.adjustment(key).exclusions().stream().allMatch(Exclusion.FAILED_OVER::equals);
     }
 
-    /** A drain affects all nodes, so a failed health check normally counts only if a peer sees the failure too. */
+    /**
+     * Whether the target's failure justifies a cluster-wide drain. If nodes share health results, a peer must confirm a
+     * failed check.
+     */
     private boolean hasFailedForAll(ProxyTarget target) {
         boolean decidesAlone = state.drainingPeers().isEmpty()
                 || !state.settings().control().cluster().sync().health()

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // A null result means that the target's checks have stopped. An UNKNOWN status must survive that: the
-            // target may have been removed and added again, and must then still wait for its first check.
+            // If the target's checks have stopped (null), remove its status unless it is UNKNOWN. An UNKNOWN target may
+            // just have been re-added, and must keep waiting for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -80,8 +80,8 @@ final class HealthFold {
     }
 
     /**
-     * An unchecked target gets no connections before its first health check. Only new targets are marked as unchecked,
-     * so that turning checks on does not take existing targets out of service.
+     * Marks new targets as unchecked, so that they get no connections before their first health check. Existing targets
+     * stay in service, even if checks have just been enabled.
      */
     static State withUnchecked(State state, Set<ProxyTarget> added) {
         if (added.isEmpty()) {
@@ -145,15 +145,15 @@ final class HealthFold {
             } else if (after != null && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                backSince.replace(target, now); // a pending slow start counts from the first check result
+                backSince.replace(target, now); // restart any slow start when the first check result arrives
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
     }
 
     /**
-     * A peer's report counts only after this node has verified it. Otherwise a false report would send a healthy target
-     * through slow start.
+     * Whether the target is confirmed unhealthy. An unverified report from a peer does not count, because a false
+     * report would put a healthy target into slow start.
      */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;

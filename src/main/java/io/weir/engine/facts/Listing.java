@@ -31,7 +31,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** The weight of {@code source} is a percentage that scales this member's weight. */
+        /** Converts this member to a target, and scales its weight by {@code source.weight()} percent. */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

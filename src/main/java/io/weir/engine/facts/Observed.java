@@ -56,7 +56,7 @@ public record Observed(
                 : Listing.EMPTY;
     }
 
-    /** Sorts the endpoints, so that all nodes agree on their order. An unresolved name has none. */
+    /** Returns a target's endpoints, sorted so that all nodes agree. Empty for an unresolved host name. */
     public List<Endpoint> endpoints(Target target) {
         return switch (target.destination()) {
             case Destination.Fixed fixed -> List.of(fixed.endpoint());

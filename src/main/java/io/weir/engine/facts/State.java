@@ -62,7 +62,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            // A drain may have been saved but never applied. Restore only the drains that were applied.
+            // Skip a peer's drain if this node saved it but never applied it.
             if (conditions.isDrained(target)) {
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }
@@ -73,7 +73,7 @@ public record State(
                 Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
     }
 
-    /** Omits the check failures that this host has caused, for example by a missing route. */
+    /** Returns the target state to send to peers. Omits check failures with a local cause, such as a missing route. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
@@ -233,7 +233,7 @@ public record State(
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
-    /** The former addresses of a host name count as configured. */
+    /** Returns those targets that are not configured. The former addresses of a host name count as configured. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
         return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
                 .orElse(Set.of());

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Helpers for the immutable maps that hold the runtime state of targets. */
 public final class StateMaps {
 
     private StateMaps() {}

@@ -33,7 +33,10 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /** Calls {@code rule} for each prefix, with true for allow. For a repeated prefix, the last call applies. */
+    /**
+     * Calls {@code rule} with each prefix and whether it is allowed. A later call overrides an earlier call for the
+     * same prefix.
+     */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

@@ -21,11 +21,11 @@ import java.util.Set;
  * The actual or desired contents of the data path's BPF maps, and its attachments to interfaces.
  *
  * @param targets the targets' endpoints, by their index in the target map
- * @param slots the contents of each Maglev table, by its position in the array that holds all tables
+ * @param slots the contents of each Maglev table. The key is the table's position in the array of all tables
  * @param groups the position of the Maglev table for each target group and address family
  * @param services the listeners
  * @param routes the source routes and SNI routes
- * @param ports the PORT_* bits of bpf/abi/abi.h, by port number
+ * @param ports each port's PORT_* bits (see bpf/abi/service.h)
  * @param hooks how the data path is attached, by interface name
  */
 public record Image(
@@ -62,8 +62,8 @@ public record Image(
     }
 
     /**
-     * The position of one Maglev table in the array of all tables. {@link #EMPTY} means "no table". An {@link Image}
-     * omits groups without a table, so it never contains {@code EMPTY}.
+     * The position of one Maglev table in the array of all tables. {@link #EMPTY} means "no table", and never occurs in
+     * an {@link Image}.
      */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);

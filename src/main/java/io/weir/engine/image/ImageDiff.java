@@ -42,7 +42,7 @@ public final class ImageDiff {
             .thenComparingInt(Image.ServiceKey::port)
             .thenComparing(Image.ServiceKey::protocol);
 
-    /** Exceeds every rank of a port range, so that listeners without a VIP sort last. */
+    /** Added to the sort rank of a listener without a VIP. The value is large enough to sort such listeners last. */
     private static final int WITHOUT_VIP = 32;
 
     private static final int LONGEST_PREFIX = 128;
@@ -79,8 +79,8 @@ public final class ImageDiff {
         puts(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
         puts(changed(installed.slots(), image.slots()), SLICES, Write.PutSlots::new);
         puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
-        // A group may still have an obsolete Maglev table for IPv4 or IPv6. Remove that table now if a new listener or
-        // route is about to use the group. Otherwise new connections could be sent to the table's old targets.
+        // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
+        // connections could reach the old targets.
         emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
@@ -141,15 +141,15 @@ public final class ImageDiff {
     }
 
     /**
-     * Ranks listeners as the data path tries them (see {@code bpf/select/listener.h}). Listeners with a VIP come first.
-     * Otherwise, the listener with fewer ports comes first.
+     * Returns a listener's position in the lookup order of {@code bpf/select/listener.h}. Listeners with a VIP come
+     * first. Ties go to the listener with fewer ports.
      */
     private static int rank(Image.ServiceKey key) {
         int byPorts = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();
         return key.address().isPresent() ? byPorts : WITHOUT_VIP + byPorts;
     }
 
-    /** Gives routes of equal rank a reproducible order. Such routes are both source routes or both SNI routes. */
+    /** Breaks ties when sorting routes, so that the order is reproducible. Both routes must have the same type. */
     private static int compareEqualRanks(Image.Match one, Image.Match other) {
         if (one.proxy() != other.proxy()) {
             return Integer.compare(one.proxy(), other.proxy());

@@ -44,8 +44,8 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
     }
 
     /**
-     * Returns the entries of {@code map} that are missing from {@code other} or have a different value there. The
-     * result may also include entries that are equal in both maps.
+     * Returns the entries of {@code map} that may differ from {@code other}. The result has every new or changed entry,
+     * and possibly some unchanged ones.
      */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
@@ -106,7 +106,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         };
     }
 
-    /** Copies each entry, so that callers cannot change the map. */
+    /** An iterator that returns copies of the entries, so that callers cannot change the map. */
     private final class Entries implements Iterator<Entry<K, V>> {
 
         private final Iterator<Map<K, V>> remaining = pieces.iterator();

@@ -43,7 +43,7 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /** Compares the states' parts by identity, which cheaply skips unrelated changes. */
+    /** Updates the downtimes after a state change. Changes are detected by identity, which is cheap. */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -54,8 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // The search for removed targets is slow. A removed target has no health result, so skip the search if every
-        // target in "periods" still has one.
+        // Forget removed targets. The search is slow, so it runs only if a target in "periods" has no health result, as
+        // happens after a removal.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

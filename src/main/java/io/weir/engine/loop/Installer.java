@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** {@code backoff} delays only retries of the same attach or detach. */
+    /** A failed attach or detach. {@code backoff} applies only when the same write is retried. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -50,8 +50,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to give a proxy its first SNI routes if the kernel cannot load the SNI programs, because the proxy would
-     * stop accepting connections. The initial configuration is never refused, because that would stop every proxy.
+     * Refuses a change that enables SNI routing for a proxy if the kernel cannot load the SNI programs. That proxy
+     * would stop accepting connections. The initial configuration is exempt, so that the other proxies can start.
      */
     void requireServable(State before, State after) {
         Set<String> gaining = withSniRoutes(after);
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // After a failure on another interface, stay attached here, because a rollback may follow.
+                // Skip the detach if an attach or detach has just failed, because the change may be rolled back.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }
@@ -105,8 +105,8 @@ final class Installer {
     }
 
     /**
-     * Repeats each attach or detach that failed earlier, even if {@code before} and {@code image} agree about that
-     * interface. The failed call may have changed the kernel's state.
+     * Returns the writes that turn {@code before} into {@code image}. An interface whose last attach or detach failed
+     * always gets a write, because its state in the kernel is unknown.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));

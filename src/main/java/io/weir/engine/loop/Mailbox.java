@@ -56,8 +56,8 @@ final class Mailbox {
     }
 
     /**
-     * Merges queued facts as a merge sort does: two facts become a pair, two pairs a group of four, and so on. Each
-     * merge copies its inputs, so merging every new fact into a single entry would take quadratic time.
+     * Queues a fact. Queued entries are merged only if they hold equally many facts, as in a merge sort. Merging every
+     * fact into one growing entry would take quadratic time, because each merge copies its inputs.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
@@ -79,8 +79,8 @@ final class Mailbox {
     }
 
     /**
-     * A replacement of the configuration gets its own batch, so that its rollback undoes no other command. The result
-     * has at least one batch, which may be empty.
+     * Splits the commands into batches. A command that replaces the configuration gets its own batch, so that a
+     * rollback undoes no other command. Always returns at least one batch, which may be empty.
      */
     static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
         List<List<PendingCommand>> batches = new ArrayList<>();
@@ -103,7 +103,7 @@ final class Mailbox {
         return taken;
     }
 
-    /** May return early. If {@code takesCommands} is false, waits even though commands are queued. */
+    /** Waits for an event, but may return early. Queued commands are ignored if {@code takesCommands} is false. */
     synchronized void await(long milliseconds, boolean takesCommands) throws InterruptedException {
         if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {
             TimeUnit.MILLISECONDS.timedWait(this, milliseconds);

@@ -47,7 +47,7 @@ final class PeerUpdates {
         }
     }
 
-    /** A target that this host cannot route to counts as unchecked. */
+    /** Queues a health check result for the peers. A target that this host cannot route to is reported as unchecked. */
     private void checked(ProxyTarget target, Optional<Checked> change) {
         Checked result = change.orElse(null);
         if (result == null || result.isLocalFault()) {
@@ -88,14 +88,15 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Peers must not copy a circuit that opened because of a missing route or failed checks. The route concerns
-            // only this host. Check results are sent separately, so that peers can verify them.
+            // Do not report an open circuit to peers if a missing route or failed health checks caused it. A missing
+            // route affects only this host. Failed checks are reported separately, so that peers can verify them.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         } else if (after.circuit(target) instanceof Circuit.Closed && !(earlier instanceof Circuit.Closed)) {
-            // Removing the target or disabling the breaker also closes the circuit, but concerns only this node.
+            // Do not tell peers if the circuit closed only because this node removed the target or disabled the
+            // breaker.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
                 decisions.add(new Decision.Closed(target));
             }

@@ -67,7 +67,7 @@ final class PeriodicCounts {
         return next;
     }
 
-    /** A failed read throws, and is retried after the next interval. */
+    /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
     Optional<Event.Counted> due(State state, ImagePlan plan, long now) {
         boolean circuits = wantsCircuits(state) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
@@ -124,9 +124,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that have an obsolete proxy id, by target index. A proxy gets a new id when its listener
-     * changes, but its connections keep the old id. These connections could belong to any proxy, so every drain of
-     * their target waits for them.
+     * Counts each target's connections that have an obsolete proxy id. An id becomes obsolete when the proxy's listener
+     * changes. The proxy of such a connection is unknown, so every drain of the target must wait for the connection.
      */
     private Map<Integer, Long> countsOfFormerProxies(Ids ids) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
@@ -158,7 +157,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Counters can decrease when a new target reuses the index of a removed target. */
+    /** Returns the growth of the counters. They can also shrink, if a new target reuses a removed target's index. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;

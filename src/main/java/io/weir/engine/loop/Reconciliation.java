@@ -86,7 +86,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // apply newly queued events first, because a command may depend on them
+            if (!late.isEmpty()) { // the commands may depend on facts that have just arrived
                 sendToPeers();
                 fold(late, now);
             }
@@ -102,7 +102,7 @@ final class Reconciliation {
         return facts.size() + commands.size();
     }
 
-    /** If publishing fails too, the next iteration tries again. */
+    /** Publishes a snapshot after an unexpected error. If publishing fails, the next iteration tries again. */
     private void publishAfter(RuntimeException broken) {
         try {
             publish();
@@ -112,8 +112,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies the peers' events before the local ones. The second {@code peerUpdates.begin()} forgets the changes that
-     * came from peers, so that they are not sent back.
+     * Applies events to the state, starting with those from peers. Change tracking ({@code peerUpdates}) restarts after
+     * the peers' events, so that only local changes are sent to peers.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -153,7 +153,7 @@ final class Reconciliation {
         }
     }
 
-    /** A failure is retried within a second. */
+    /** Tells the data path about a pending network change. A failed attempt is retried within a second. */
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
@@ -186,7 +186,7 @@ final class Reconciliation {
         if (isReady() && (factsChanged || retryAt() <= now || retires || !commands.isEmpty() || !idle.isEmpty())) {
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, idle, now);
-                idle = Set.of(); // the batch may have put an idle target back into use
+                idle = Set.of(); // the set of idle targets may be outdated after a batch of commands
             }
         }
     }
@@ -200,13 +200,13 @@ final class Reconciliation {
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             Optional<DataplaneException> failure = commandFailure(hookErrors);
-            if (accepted.isEmpty() || failure.isEmpty()) { // otherwise a caller gets the error
+            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors only if no command will report them
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (failure.isPresent() && mustRollBack) {
                 throw failure.get();
             }
-            sendToPeers(); // first, so that the change is already shared when the command returns
+            sendToPeers(); // send the change to the peers before the commands complete
             publish();
             for (PendingCommand command : accepted) {
                 failure.ifPresentOrElse(command::fail, () -> command.answer().complete(publisher.latest()));
@@ -303,8 +303,8 @@ final class Reconciliation {
     }
 
     /**
-     * A command succeeds even if Weir cannot attach to an interface that it chose only for the targets' replies. Weir
-     * can translate those replies at egress instead.
+     * Returns the attach or detach error that should fail the commands. Ignores interfaces that only receive the
+     * targets' replies, because Weir can translate those replies at egress instead.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * A target that service discovery has removed must cause no health notices. Peers stop checking such a target, and
-     * then report it as healthy even if it is down.
+     * Whether service discovery has removed the target. Health notices for such a target must be suppressed, because
+     * peers stop checking it and then report it as healthy.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -42,9 +42,9 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the numbers that the BPF maps still contain, and that therefore cannot be reused yet
-     * @param isRecovered whether {@code before} was read from the maps after a restart. Its groups are then freed
-     *     unless a listener or route claims them
+     * @param inMaps the group numbers that the BPF maps still contain; they cannot be reused yet
+     * @param isRecovered whether {@code before} was read from the maps after a restart. If so, all groups that no
+     *     listener or route uses are freed
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -64,7 +64,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Make all {@link #claim} calls first, so that no used group is freed. */
+    /** Drops one reference to a group. Make all {@link #claim} calls first, so that no group in use is freed. */
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
             tables.use(kind, -1);
@@ -76,7 +76,7 @@ final class GroupNumbers {
         return Objects.requireNonNull(numbers.get(kind), "a group has no number");
     }
 
-    /** Records that a listener or route has switched from the group with this number to another group, or to none. */
+    /** Records that a listener or route has left group {@code number}. {@code to} is its new group, if any. */
     void switches(int number, @Nullable GroupKind to) {
         if (pool.uses(number) == 0) {
             switches.computeIfAbsent(number, _ -> new HashSet<>()).add(to);
@@ -101,7 +101,7 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Call this after all claims and releases. */
+    /** Frees unused group ids and assigns new ones. Call this after all {@link #claim} and {@link #release} calls. */
     void settle() {
         for (GroupKind kind : gone()) {
             freed.put(of(kind), now);

@@ -15,7 +15,7 @@ import java.util.Map;
  */
 record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
 
-    /** {@code limits} is keyed by target index. */
+    /** Adds each target's connection limit to {@code limits}, which is keyed by target index. */
     void addLimits(Map<Integer, Integer> limits) {
         if (group.options().isEmpty()) {
             return;

@@ -180,9 +180,9 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether an excluded target keeps its UDP flows and persistence entries. With stored persistence, even a fully
-     * drained target keeps them. FTP needs that, because a client's data connections must reach the same server as its
-     * control connection.
+     * Whether a target that gets no new clients keeps its UDP flows and persistence entries. If the proxy has a
+     * persistence table, this is true even after a drain has finished. FTP needs that, because data connections must
+     * reach the same server as the control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -265,7 +265,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         if (order == TableOrder.ROUND_ROBIN) {
             sizes = RoundRobinTable.sizes(weights, sizes);
         }
-        int divisor = RoundRobinTable.divisor(weights); // weights in the same proportion need the same table
+        int divisor = RoundRobinTable.divisor(weights); // reduce the weights, so that 2:4 and 1:2 share a table
         if (divisor > 1) {
             members.replaceAll(member -> new Member(member.endpoint(), member.weight() / divisor));
         }

@@ -46,7 +46,7 @@ public record Hooks(Set<String> replies) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state).keySet()) {
-            // The loopback interface has no native XDP, and its packets have partial checksums.
+            // Use TC mode on loopback, which has no native XDP and whose packets have partial checksums.
             boolean needsTc = name.equals(LOOPBACK)
                     && (isOnlyForReplies(state, name)
                             || state.proxies().stream().anyMatch(proxy -> proxy.option(ProxyOption.LOCAL_CLIENTS)));
@@ -64,7 +64,7 @@ public record Hooks(Set<String> replies) {
         return hooks;
     }
 
-    /** Includes interfaces that do not exist at the moment. */
+    /** Returns the reasons to attach to each interface. Includes interfaces that do not exist at the moment. */
     public Map<String, Set<Purpose>> purposes(State state) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Set<String> listening = new HashSet<>();
@@ -92,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // For a target at 127.0.0.1 or ::1, attach to the loopback interface only if a proxy translates between IPv4
-        // and IPv6. Flows taken over from a peer do not matter here, because peers cannot reach such a target.
+        // A target at 127.0.0.1 or ::1 needs Weir on the loopback interface only for IPv4/IPv6 translation. Failover
+        // does not need it, because peers have no flows to such a target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -79,7 +79,7 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** A member with weight zero gets no table slot, but keeps its existing UDP flows. */
+    /** The inputs of a Maglev table. A target with weight zero gets no slot, but keeps its existing UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {

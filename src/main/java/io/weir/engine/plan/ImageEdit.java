@@ -42,8 +42,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int MAX_SOURCE_ROUTES = 262_144;
 
     /**
-     * Configured source NAT addresses may fill half of their BPF map. The other half is for addresses that Weir chooses
-     * itself, addresses of peers, and removed addresses that flows still use.
+     * The limit on configured source NAT addresses: half of their BPF map. The other half holds automatically chosen
+     * addresses, peers' addresses, and removed addresses that flows still use.
      */
     private static final int MAX_SOURCE_ADDRESSES = 128;
 

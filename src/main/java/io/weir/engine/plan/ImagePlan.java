@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** If this plan is installed, {@link #ids} has every id that is in use, and the maps need not be searched. */
+    /** Whether the BPF maps hold this plan's contents. If so, {@link #ids} lists every id that is in use. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -95,7 +95,10 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed);
     }
 
-    /** Must run before the old proxies release their ids and tables, because new proxies may share them. */
+    /**
+     * Allocates ids and Maglev tables for new and changed proxies. Call this before releasing the old proxies, so that
+     * shared ids and tables are not freed.
+     */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> left = new LinkedHashMap<>();
         previous.parts().forEach(part -> left.put(part.proxy().name(), part));
@@ -129,7 +132,7 @@ public final class ImagePlanner {
         for (RoutePart<?> route : proxyParts.removed.routes()) {
             route.keys().forEach(key -> groups.switches(groups.of(route.kind()), routes.get(key)));
         }
-        if (!isPreviousInstalled) { // look for old groups in both the previous plan and the kernel's maps
+        if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so search both
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services().forEach((key, service) -> groups.switches(service.group(), listeners.get(key)));
                 image.routes().forEach((key, route) -> groups.switches(route.group(), routes.get(key)));

@@ -68,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * A flow taken over from a peer can go to a target that is not configured here. Such a flow may use the removed
-     * listener's port, so the port must stay marked while any unconfigured target has flows.
+     * Returns {@code targets} plus the indices of all unconfigured targets. Flows taken over from a peer can go to such
+     * targets, and may still need a removed listener's port.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -115,8 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges after a restart. The BPF maps store flags per port, so adjacent ports with
-     * equal flags are merged into a range. Ports are merged only in the blocks that {@link #ranges} has marked.
+     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags become
+     * one range, but only where the bit mask from {@link #ranges} shows that a range exists.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.IntPredicate;
 
-/** The allocated target or group numbers, with their reference counts. A number stays taken until it is freed. */
+/** The allocated target or group ids, with reference counts. A count of zero does not free an id by itself. */
 final class NumberPool {
 
     final BitSet taken = new BitSet();

@@ -104,7 +104,7 @@ public record ObservedChanges(
                         || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
     }
 
-    /** The map keys of a listener with a VIP do not depend on interfaces. */
+    /** Whether an interface change affects the proxy's listener. A listener with a VIP is never affected. */
     private boolean concernsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()
@@ -121,7 +121,7 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
-    /** Ignores changes of the routes' client prefixes. */
+    /** Whether the changes affect the targets of any source route. Changed client prefixes do not count. */
     boolean touchesSourceRoutes(Proxy proxy) {
         if (isNone()) {
             return false;

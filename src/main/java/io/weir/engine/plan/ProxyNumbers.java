@@ -19,8 +19,8 @@ import java.util.TreeSet;
 /**
  * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id as long as its listener is in the maps.
  *
- * <p>If the listener changes, the proxy gets a new id. The old and the new listener briefly coexist and need separate
- * routes, and routes are stored by proxy id.
+ * <p>If the listener changes, the proxy gets a new id. Routes are keyed by proxy id, so this keeps the routes of the
+ * old and the new listener apart while both exist.
  *
  * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */

@@ -54,12 +54,12 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** Maps each port range of a listener to the indices of the targets in its new or changed groups. */
+    /** The indices of the targets that serve each listener port range. Covers only new and changed target groups. */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /** Visits each proxy's default group once, and each route's group once for each of the route's map keys. */
+        /** Visits every reference to a target group: one per proxy (its default group), and one per route map key. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
@@ -135,7 +135,8 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // Use views, as there can be thousands of routes. Reusing an unchanged list speeds up snapshot comparisons.
+            // Avoid copying thousands of routes: reuse the old status list, or create a view. A reused list also speeds
+            // up snapshot comparisons.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);
@@ -255,7 +256,10 @@ final class ProxyParts {
             return tables.of(SteeredTables.applied(demand, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
-        /** An unresolved target gets index 0. So does a new link-local target whose interface does not exist. */
+        /**
+         * Assigns each target its map index. The index is 0 for an unresolved target, and for a new link-local target
+         * whose interface does not exist.
+         */
         private List<TargetStatus> claim(GroupPlan plan) {
             List<TargetStatus> status = new ArrayList<>(plan.targets().size());
             List<Integer> indices = new ArrayList<>(plan.targets().size());

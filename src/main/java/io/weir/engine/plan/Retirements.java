@@ -16,28 +16,28 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>A flow does not store its interface, so this class has to guess. A flow keeps an interface attached on two
- * conditions. First, the flow began before the interface lost its last listener. Second, the flow's proxy once listened
- * on the interface, or has been deleted.
+ * <p>A flow does not store its interface. This class assumes that a flow uses an interface if two conditions hold.
+ * First, the flow began before the interface's last listener was removed. Second, the flow's proxy once listened on the
+ * interface, or has been deleted.
  *
- * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
- * @param since when each retiring interface lost its last listener, by interface index
- * @param inherited the interfaces that an earlier process attached. Their former proxies are unknown. So any proxy with
- *     a flow from before {@code startedAt} counts as a former proxy
+ * @param listeners maps an interface index to the ids of the existing proxies that have ever listened there
+ * @param since maps an interface index to the time when its last listener was removed
+ * @param inherited the interfaces that an earlier process attached. Any proxy with a flow older than {@code startedAt}
+ *     is assumed to have listened on them
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
     /**
-     * Flows are treated as this much older than reported. Their ages are rounded to seconds. Also, a flow may still
-     * begin on an interface while its last listener is being removed from the maps.
+     * A safety margin that is added to a flow's age. It covers the rounding of ages to seconds, and flows that begin
+     * while their listener is being removed.
      */
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * The BPF maps do not say when an interface lost its last listener, so {@code now} is assumed after a restart. The
-     * interface may then stay attached longer than necessary, but is never detached too early.
+     * Recovers the attached interfaces that have no listeners, after a restart. The BPF maps do not store when the
+     * listeners were removed, so {@code now} is assumed. This can only delay a detach.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -93,7 +93,7 @@ public record Retirements(
         return new Retirements(nextListeners, nextSince, inherited, startedAt);
     }
 
-    /** Returns the ids of the proxies that listen on each interface, by interface index. */
+    /** Maps each interface index to the ids of the proxies that listen on that interface. */
     static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
         Map<Integer, Set<Integer>> listening = new HashMap<>();
         for (Proxy proxy : state.proxies()) {
@@ -103,7 +103,7 @@ public record Retirements(
                 listening.computeIfAbsent(index, _ -> new HashSet<>()).add(id);
             }
         }
-        listening.remove(0); // the interfaces that do not exist
+        listening.remove(0); // index 0 stands for interfaces that do not exist
         return listening;
     }
 
@@ -114,9 +114,9 @@ public record Retirements(
     }
 
     /**
-     * An interface without listeners keeps its old XDP mode. Its driver might refuse a new mode, and a configuration
-     * must not fail because of an interface that it does not use. Only {@code AUTO} and {@code TC} are applied, because
-     * they work with every driver.
+     * Returns the attachments of interfaces that have no listeners left. They keep their old XDP mode, so that an
+     * unused interface's driver cannot make a reload fail. They do switch to {@code AUTO} or {@code TC}, which every
+     * driver supports.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

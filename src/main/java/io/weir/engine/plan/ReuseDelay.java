@@ -19,7 +19,8 @@ public final class ReuseDelay {
     private ReuseDelay() {}
 
     /**
-     * Waits at least twice the SYN timeout, so that a target's half-open flows expire before its index is reused.
+     * Returns the delay before a target's index can be reused. The delay is at least twice the SYN timeout, so that
+     * half-open flows expire first.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();
@@ -31,7 +32,10 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the entries of {@code freed} that must still wait. The delay starts once a key has left the maps. */
+    /**
+     * Releases the freed keys whose reuse delay is over, and returns the others. A key's delay starts when the BPF maps
+     * no longer contain the key.
+     */
     static <K> Map<K, Long> expire(Map<K, Long> freed, Set<K> inMaps, long now, Consumer<K> release) {
         Map<K, Long> waiting = new HashMap<>();
         freed.forEach((key, since) -> {
@@ -47,8 +51,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets whose flows must now be counted. Each is a removed target or the target of a
-     * removed listener, and its reuse delay is over.
+     * Returns the indices of the targets to check for open flows. A target is listed once the reuse delay has passed
+     * since the target or its listener was removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

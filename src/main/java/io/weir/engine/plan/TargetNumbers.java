@@ -52,7 +52,7 @@ final class TargetNumbers {
         return index;
     }
 
-    /** Index 0 stands for a target without an index. */
+    /** Drops one reference to a target. Index 0 means "no index" and is ignored. */
     void release(int index) {
         if (index != 0 && pool.addUses(index, -1) == 0) {
             released.add(index);
@@ -60,8 +60,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. Releasing
-     * the index at once is safe, because a released index stays allocated until the target's flows have ended.
+     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. {@code
+     * release} only drops the reference; the index stays allocated until the target's flows have ended.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether only the client's address is hashed. With a persistence table, this sends a client's parallel connections
-     * to the same target even before the table has an entry for the client.
+     * Whether the target is chosen by hashing only the client's address. Proxies with a persistence table hash this way
+     * too, so that a new client's parallel connections reach the same target.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

@@ -19,10 +19,10 @@ import java.util.function.Predicate;
  * replicated flows. Nothing is acknowledged, because a link either delivers all frames or goes down.
  */
 public final class PersistenceExchange {
-    /** Keeps a large persistence table from delaying flow replication, which uses the same link. */
+    /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** How far each update overlaps the previous one. Timestamps are coarse, so a change could otherwise be missed. */
+    /** Each update also resends changes from this long before the last update, because timestamps are coarse. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;
@@ -32,7 +32,7 @@ public final class PersistenceExchange {
         private final Predicate<byte[]> link;
         private final Deque<byte[]> waiting = new ArrayDeque<>();
 
-        /** When entries were last collected for this peer; empty if it has not been sent the table yet. */
+        /** When entries were last collected for this peer; empty before the first transfer. */
         private OptionalLong sentAt = OptionalLong.empty();
 
         Peer(Predicate<byte[]> link) {

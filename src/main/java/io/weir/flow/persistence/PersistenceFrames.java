@@ -32,7 +32,7 @@ public final class PersistenceFrames {
 
     private PersistenceFrames() {}
 
-    /** One link carries both persistence frames and flow frames. */
+    /** Distinguishes persistence frames from flow frames, which share the same link. */
     public static boolean isPersistenceFrame(byte[] frame) {
         return frame.length > 0 && frame[0] < 0;
     }

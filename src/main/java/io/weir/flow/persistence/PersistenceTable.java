@@ -13,6 +13,6 @@ public interface PersistenceTable {
     /** Merges a peer's entries into the table while there is space. Merged entries do not count as local changes. */
     void merge(List<PersistenceEntry> received);
 
-    /** Removes these entries, so that their clients are no longer tied to a target. */
+    /** Marks these entries as cleared, so that their clients are no longer tied to a target. */
     void clear(List<PersistenceEntry> entries);
 }

@@ -27,10 +27,10 @@ public final class BpfLink extends BpfHandle {
     /** The index of lo in every network namespace. */
     private static final int LOOPBACK_INDEX = 1;
 
-    /** The flag BPF_F_BEFORE. If no other program is named, the new program is attached before all existing ones. */
+    /** The flag BPF_F_BEFORE, used here to attach a program before all existing programs. */
     private static final int FIRST = 8;
 
-    // The size of struct bpf_link_create_opts, and the offset of its field "flags".
+    // The layout of struct bpf_link_create_opts: OPTIONS_BYTES is its size, and FLAGS is the offset of "flags".
     private static final int OPTIONS_BYTES = 64;
     private static final int FLAGS = 8;
 
@@ -69,7 +69,7 @@ public final class BpfLink extends BpfHandle {
         return hasAttachType(TCX_INGRESS);
     }
 
-    /** A query for attached programs fails if the kernel does not know the attach type. */
+    /** Whether the kernel supports this attach type. Querying the attached programs fails for an unknown type. */
     static boolean hasAttachType(int type) {
         try (Arena arena = Arena.ofConfined()) {
             return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))

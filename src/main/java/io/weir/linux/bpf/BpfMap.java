@@ -47,7 +47,7 @@ public final class BpfMap extends BpfHandle {
     /** BPF_F_INNER_MAP and BPF_F_MMAPABLE. BPF_F_MMAPABLE is set to make the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /** Batches read millions of entries per second; reading one entry at a time reaches only 500,000. */
+    /** Entries are read in batches for speed: millions per second, compared with 500,000 for single reads. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     /** The first batch is small, because most hash maps are nearly empty and zeroing a large buffer is slow. */
@@ -172,7 +172,7 @@ public final class BpfMap extends BpfHandle {
         remove(word(key));
     }
 
-    /** Reads the whole map before the first deletion. */
+    /** Deletes the matching entries. The whole map is read before the first deletion. */
     public void removeIf(BiPredicate<MemorySegment, MemorySegment> filter) {
         List<byte[]> keys = new ArrayList<>();
         forEach((key, value) -> {
@@ -183,7 +183,10 @@ public final class BpfMap extends BpfHandle {
         keys.forEach(key -> remove(MemorySegment.ofArray(key)));
     }
 
-    /** Replaces the keys of a map that serves as a set. Adds before it deletes, so that no lookup fails. */
+    /**
+     * Replaces the keys of a map that serves as a set. New keys are added before old keys are deleted, so that
+     * concurrent lookups never see a gap.
+     */
     public <K> void replaceKeys(Collection<K> wanted, Function<K, MemorySegment> encode) {
         Set<ByteBuffer> stale = new HashSet<>();
         forEach((key, _) -> stale.add(ByteBuffer.wrap(key.toArray(JAVA_BYTE))));
@@ -275,7 +278,7 @@ public final class BpfMap extends BpfHandle {
     /** Writes {@code count} entries in one batch. {@code keys} and {@code values} are packed arrays. */
     public void updateAll(MemorySegment keys, MemorySegment values, int count) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, 24); // struct bpf_map_batch_opts
+            MemorySegment options = Libbpf.options(arena, 24); // 24 is the size of struct bpf_map_batch_opts
             int result = UPDATE_BATCH.call(descriptor(), keys, values, arena.allocateFrom(JAVA_INT, count), options);
             if (MapSlices.isUnsupported(result)) {
                 for (int i = 0; i < count; i++) {

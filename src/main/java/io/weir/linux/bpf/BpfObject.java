@@ -22,7 +22,7 @@ import java.util.Optional;
  */
 public final class BpfObject implements AutoCloseable {
 
-    // struct bpf_object_open_opts
+    // The size and field offsets of libbpf's struct bpf_object_open_opts.
     private static final int OPTIONS_BYTES = 80;
     private static final int OBJECT_NAME = 8;
     private static final int BTF_PATH = 48;
@@ -79,9 +79,8 @@ public final class BpfObject implements AutoCloseable {
     }
 
     /**
-     * Returns a copy of an object file in which the {@code xdp.frags} programs are plain {@code xdp} programs. Kernels
-     * before 5.18 refuse the multi-buffer flag. libbpf derives that flag from the ELF section name and has no call to
-     * clear it, so this method shortens the name in the ELF file and in the BTF strings.
+     * Returns a copy of an object file with the section {@code xdp.frags} renamed to {@code xdp}. For {@code
+     * xdp.frags}, libbpf always sets the multi-buffer flag, which kernels before 5.18 refuse.
      */
     public static byte[] withoutFragments(byte[] elf) {
         byte[] plain = elf.clone();

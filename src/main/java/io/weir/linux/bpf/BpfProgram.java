@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
 /** A loaded BPF program. This object owns a file descriptor for it. */
 public final class BpfProgram extends BpfHandle {
 
-    // struct bpf_test_run_opts
+    // The size and field offsets of libbpf's struct bpf_test_run_opts.
     private static final int OPTIONS_BYTES = 80;
     private static final int DATA_IN = 8;
     private static final int DATA_SIZE_IN = 24;

@@ -26,7 +26,7 @@ public final class Btf {
 
     private final List<BtfType> types;
 
-    /** Structs and enums by name; C has one namespace for both. */
+    /** Maps a name to its struct or enum. In C, a struct and an enum cannot have the same name. */
     private final Map<String, BtfType> named = new HashMap<>();
 
     private Btf(List<BtfType> types) {
@@ -103,7 +103,6 @@ public final class Btf {
         });
     }
 
-    /** Returns the maps that are declared in the .maps section, in declaration order. */
     public List<MapDeclaration> maps() {
         return types.stream()
                 .filter(type -> type.kind() == BtfType.SECTION && type.name().equals(".maps"))

@@ -88,7 +88,7 @@ final class BtfParser {
             }
             case BtfType.ARRAY -> {
                 sizeOrType = bytes.getInt();
-                bytes.getInt(); // the type of the index
+                bytes.getInt(); // skip the array's index type
                 elements = bytes.getInt();
             }
             case BtfType.FUNCTION_PROTOTYPE -> bytes.position(bytes.position() + 8 * count);

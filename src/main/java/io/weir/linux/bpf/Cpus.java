@@ -2,7 +2,7 @@ package io.weir.linux.bpf;
 
 import io.weir.linux.NativeFunction;
 
-/** The number of possible CPUs. A per-CPU map has a value for each of them. */
+/** The number of CPUs that this host can have, online or not. A per-CPU map has a value for each of them. */
 public final class Cpus {
 
     private static final int POSSIBLE =

@@ -20,7 +20,7 @@ public final class KernelProbes {
     /** BPF_PROG_TYPE_SCHED_CLS. */
     private static final int TC_PROGRAM = 3;
 
-    /** BPF_CMPXCHG, the immediate operand of an atomic instruction. */
+    /** The kernel's BPF_CMPXCHG operation, which goes into the immediate field of an atomic instruction. */
     static final int COMPARE_AND_EXCHANGE = 0xf1;
 
     private static final long CLEAR_R0 = instruction(0xb7, 0, 0, 0);
@@ -37,14 +37,13 @@ public final class KernelProbes {
 
     private KernelProbes() {}
 
-    /** Returns the probes, or empty if this thread may not load programs and so would get wrong answers. */
+    /** Returns empty if this thread may not load BPF programs, because the feature probes would be unreliable. */
     public static Optional<KernelProbes> ifPermitted() {
         int result = load(CLEAR_R0, EXIT);
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // Two errors show a missing feature, not a missing permission: EINVAL (the kernel has no TC programs) and
-        // ENOSYS (it has no BPF). After any other error, the probes cannot be trusted.
+        // EINVAL and ENOSYS are not permission errors. They mean that the kernel lacks TC programs or BPF.
         boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }

@@ -30,7 +30,6 @@ public final class MapSlices implements AutoCloseable {
     private MemorySegment values;
     private boolean finished;
 
-    /** The first batch holds up to {@code firstEntries} entries, and each later batch up to {@code maxEntries}. */
     MapSlices(BpfMap map, int firstEntries, int maxEntries) {
         this.map = map;
         this.maxEntries = Math.clamp(map.info().maxEntries(), 1, maxEntries);

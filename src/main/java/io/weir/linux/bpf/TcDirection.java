@@ -2,7 +2,6 @@ package io.weir.linux.bpf;
 
 import java.util.Locale;
 
-/** The directions of traffic that TC programs see on an interface. */
 public enum TcDirection {
     INGRESS,
     EGRESS;

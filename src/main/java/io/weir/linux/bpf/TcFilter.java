@@ -24,12 +24,12 @@ import java.util.stream.IntStream;
  */
 public record TcFilter(int interfaceIndex, TcDirection direction, int priority, int handle) {
 
-    // struct bpf_tc_hook
+    // The size and field offsets of libbpf's struct bpf_tc_hook.
     private static final int HOOK_BYTES = 24;
     private static final int HOOK_INTERFACE = 8;
     private static final int HOOK_POINT = 12;
 
-    // struct bpf_tc_opts
+    // The size and field offsets of libbpf's struct bpf_tc_opts.
     private static final int OPTIONS_BYTES = 32;
     private static final int PROGRAM = 8;
     private static final int FLAGS = 12;
@@ -38,12 +38,12 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int PRIORITY = 24;
     private static final int REPLACE = 1;
 
-    // enum bpf_tc_attach_point
+    // The values of libbpf's enum bpf_tc_attach_point.
     private static final int INGRESS = 1;
     private static final int EGRESS = 2;
     private static final int BOTH = INGRESS | EGRESS;
 
-    /** The size of struct tcmsg. The upper 16 bits of its last field, tcm_info, are the filter's priority. */
+    /** The size of the kernel's struct tcmsg, in bytes. */
     private static final int TC_MESSAGE = 20;
 
     private static final short RTM_GETTFILTER = 46;
@@ -106,8 +106,8 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     public OptionalInt query() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);
-            // The kernel returns EINVAL if the interface has no clsact qdisc. It returns EOPNOTSUPP if the qdisc has a
-            // shared filter block, or if the kernel lacks TC filters. In all these cases, this filter cannot exist.
+            // All these errors mean that the filter does not exist. EINVAL occurs without a clsact qdisc. EOPNOTSUPP
+            // occurs if the qdisc has a shared filter block, or if the kernel lacks TC filters.
             Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV, Errno.EOPNOTSUPP);
             int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
             return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));

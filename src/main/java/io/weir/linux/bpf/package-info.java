@@ -1,5 +1,2 @@
-/**
- * BPF objects, maps, programs, links, ring buffers and BTF, through libbpf. The package does not know the meaning of
- * the maps.
- */
+/** Generic libbpf wrappers for BPF objects, maps, programs, links, ring buffers and BTF. */
 package io.weir.linux.bpf;

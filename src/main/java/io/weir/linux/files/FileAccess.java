@@ -20,7 +20,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         try {
             Path real = file.toRealPath();
             Entry entry = Entry.of(real).orElse(null);
-            if (entry == null || !entry.isFile()) { // ignore pipes, which are only temporary
+            if (entry == null || !entry.isFile()) { // only regular files are checked, not pipes
                 return NONE;
             }
             List<Entry> folders = folders(real);

@@ -13,12 +13,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Provides locks between processes. Each lock is one byte of a file that only its owner can open. The kernel releases a
- * lock when its process exits.
+ * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
  *
- * <p>Earlier Weir versions take an exclusive lock on a world-readable legacy file. To keep those versions out, this
- * class also takes a shared lock on the legacy file. Other users cannot block that shared lock: they would need an
- * exclusive lock, which requires write access to the file.
+ * <p>Older Weir versions lock a different, world-readable file. To exclude those versions, this class locks that legacy
+ * file too. The legacy lock is a shared lock, so that users with only read access cannot block it.
  */
 public final class LockFile {
 
@@ -50,7 +48,7 @@ public final class LockFile {
      * @throws OverlappingFileLockException if this process already holds the lock
      */
     public Optional<Held> tryLock(long position) throws IOException {
-        FileChannel legacyFile = channel(legacy); // open before locking, so that a failure leaves nothing locked
+        FileChannel legacyFile = channel(legacy); // open before locking, so that a failed open leaks no lock
         FileLock lock = channel(file).tryLock(position, 1, false);
         if (lock == null) {
             return Optional.empty();
@@ -64,7 +62,7 @@ public final class LockFile {
     }
 
     public Held lock() throws IOException {
-        FileChannel legacyFile = channel(legacy); // open before locking, so that a failure leaves nothing locked
+        FileChannel legacyFile = channel(legacy); // open before locking, so that a failed open leaks no lock
         return new Held(channel(file).lock(0, 1, false), legacyFile.lock(0, 1, true));
     }
 
@@ -97,7 +95,7 @@ public final class LockFile {
         Optional<Long> holder = Optional.empty();
         // Retry, because reading /proc/locks can skip a line if another lock is released between two reads.
         for (int attempt = 0; attempt <= MAX_READS && holder.isEmpty(); attempt++) {
-            try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // streamed, as it can be huge
+            try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // the file can be huge
                 holder = holder(locks, inode, position);
             }
         }
@@ -105,11 +103,10 @@ public final class LockFile {
     }
 
     /**
-     * Parses lines of /proc/locks, which end with the pid, device:inode, first byte and last byte: {@code 1: POSIX
-     * ADVISORY WRITE 4711 00:1a:123 99 99}.
+     * Finds the lock holder's pid in the lines of /proc/locks. Each line ends with the pid, device:inode, first byte
+     * and last byte: {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
      *
-     * <p>The device is not compared, so a lock on another file system can match too. Untrusted processes are ignored,
-     * because they could use such a lock to pose as the holder.
+     * <p>Only trusted processes count. Any user could fake a match by locking the same inode number on another device.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -90,7 +90,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Makes a new path under /run/weir readable despite the umask, because other users' scripts read these paths. */
+    /** Overrides the umask for a new path under /run/weir, so that other users' scripts can read the path. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -126,18 +126,15 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /**
-     * Atomically replaces a file or symlink. The new file gets no permission that the old file lacked, unless the file
-     * is under /run/weir.
-     */
+    /** Atomically replaces a file or symlink. Outside /run/weir, the file's permissions are never widened. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = createParent(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
     }
 
     /**
-     * Atomically replaces a file, using {@code unfinished} as the temporary file. This keeps the temporary file out of
-     * a directory that other processes list. Both paths must be on the same file system.
+     * Atomically replaces a file by writing the temporary file {@code unfinished} and renaming it. The caller chooses a
+     * temporary path on the same file system, outside any directory that other processes list.
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {
@@ -215,14 +212,14 @@ public final class OwnFiles {
         }
     }
 
-    /** A symlink in the last component of the path is not followed. */
+    /** Creates the parent directory. Returns the path with symlinks resolved, except in its last component. */
     private static Path createParent(Path path) throws IOException {
         Path absolute = path.toAbsolutePath();
         return directory(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
     /**
-     * Reads a file that only trusted users can have written.
+     * Reads a file, after checking that no untrusted user could have written it.
      *
      * @throws NoSuchFileException if the file does not exist
      * @throws IOException if the file is untrusted, unreadable or larger than {@code maxBytes}
@@ -274,7 +271,7 @@ public final class OwnFiles {
         if (Entry.of(resolveParent(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        // After close(), untrusted users cannot replace the directory's entries, so it is safe to process them.
+        // Untrusted users can no longer write to the directory, so they cannot swap its entries during this loop.
         try (Stream<Path> entries = Files.list(directory)) {
             for (Path each : entries.toList()) {
                 if (Files.isDirectory(each, NOFOLLOW_LINKS)) {
@@ -312,7 +309,7 @@ public final class OwnFiles {
         return SafePath.resolve(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
-    /** Keeps the files that root creates usable for a Weir service that runs as another user. */
+    /** If root created the file in the service user's directory, makes the service user the file's owner. */
     private static void assignToServiceUser(Path created) throws IOException {
         Path directory = created.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {

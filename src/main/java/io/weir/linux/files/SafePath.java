@@ -80,7 +80,7 @@ public final class SafePath {
         }
     }
 
-    /** The owner must be trusted, because an owner can change a file's content or a symlink's target. */
+    /** Throws if the entry's owner is untrusted, because the owner can change the file or symlink. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
@@ -90,8 +90,8 @@ public final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // Skip the owner check for a regular file in a directory that only trusted users can write to. Such a file
-        // cannot redirect the path, and logrotate may have changed its owner.
+        // A regular file may have any owner, because logrotate can change the owner. This is safe only if untrusted
+        // users cannot write to the file's directory.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
-    /** Groups with a lower id are system groups. They are trusted because they own directories such as /var/log. */
+    /** Group ids below this value are system groups. Weir trusts them, because they own directories like /var/log. */
     private static final int FIRST_LOGIN_GROUP = 1000;
 
     /** The group "users" is not trusted, because on some distributions it contains all login users. */
@@ -65,7 +65,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
                 .isPresent();
     }
 
-    /** Checks the owner of a process, because any user can fake a process name. False if the process has exited. */
+    /** Whether a process exists and runs as a trusted user. */
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

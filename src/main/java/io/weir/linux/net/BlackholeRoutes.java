@@ -24,7 +24,6 @@ public record BlackholeRoutes(int metric) {
     /** The routing protocol id that marks Weir's routes. This id is unassigned in /etc/iproute2/rt_protos. */
     private static final int PROTOCOL = 87;
 
-    /** Returns the routes with this instance's protocol id and metric, from all routing tables. */
     public List<RoutingTable.Route> all() {
         List<RoutingTable.Route> found = new ArrayList<>();
         RoutingTable.forEach(route -> {
@@ -35,7 +34,7 @@ public record BlackholeRoutes(int metric) {
         return found;
     }
 
-    /** An existing route is left unchanged, so that the kernel sends no change event. */
+    /** Adds a blackhole route. An existing route is not replaced, so the kernel sends no needless change event. */
     public void add(int table, byte[] address, int prefixLength) {
         NetlinkBody route = route(table, address, prefixLength);
         change("adding a route", RoutingTable.RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, route, Errno.EEXIST);

@@ -116,20 +116,20 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Probes a managed neighbour now, instead of waiting 15 to 45 seconds for the kernel to do so. The cached MAC
-     * address stays in use during the probe.
+     * Revalidates a neighbour's MAC address now, instead of waiting 15 to 45 seconds for the kernel to do so. The
+     * cached MAC address stays in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
         probe(interfaceIndex, address, protocol);
         manage(interfaceIndex, address, protocol); // probe() clears the managed flag, so set it again
     }
 
-    /** Checks now whether a neighbour still has its cached MAC address. The entry is unconfirmed until it answers. */
+    /** Sends an ARP or NDP probe to verify a neighbour's cached MAC address. */
     public void probe(int interfaceIndex, byte[] address, int protocol) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
     }
 
-    /** Turns a managed neighbour into a normal entry, which ages and expires when it is unused. */
+    /** Stops the kernel from refreshing a neighbour entry, so that the entry expires when it is unused. */
     public void release(int interfaceIndex, byte[] address, int protocol) {
         try {
             socket.change(
@@ -138,7 +138,7 @@ public final class Neighbours implements AutoCloseable {
             if (unresolved.errno() != Errno.EINVAL) {
                 throw unresolved;
             }
-            // The kernel refuses to mark an entry without a MAC address as stale.
+            // The entry has no MAC address, so the kernel refused to mark it as stale. Delete the entry instead.
             socket.change("removing a neighbour", RTM_DELNEIGH, 0, entry(interfaceIndex, address, 0, 0, protocol));
         }
     }

@@ -77,7 +77,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return (length + ALIGNED - 1) / ALIGNED * ALIGNED;
     }
 
-    /** Attributes by type. An absent attribute reads as 0 or empty. If a type repeats, the last value counts. */
+    /** Maps netlink attribute types to values. An absent attribute reads as 0 or empty; the last duplicate wins. */
     record Attributes(Map<Integer, ByteBuffer> values) {
 
         private static final ByteBuffer ABSENT = ByteBuffer.allocate(0);

@@ -27,7 +27,7 @@ public final class NetlinkSocket implements AutoCloseable {
     static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
-    /** The maximum size of a single-object reply (NLMSG_GOODSIZE). Zeroing a larger buffer would slow route lookups. */
+    /** The buffer size for a reply with one object (NLMSG_GOODSIZE). A larger buffer would take longer to zero. */
     private static final int OBJECT_BYTES = 8_192;
 
     static final NativeFunction RECEIVE =

@@ -29,10 +29,10 @@ public final class NetworkChanges implements AutoCloseable {
     /** The netlink multicast groups RTMGRP_LINK, IPV4_ROUTE and IPV6_ROUTE. */
     public static final int LINKS_AND_ROUTES = 0x1 | 0x40 | 0x400;
 
-    /** The groups above, plus the netlink groups for neighbours and forwarding (NETCONF). */
+    /** The netlink multicast groups for addresses, links, routes, neighbours and forwarding settings (NETCONF). */
     public static final int ALL = ADDRESSES | LINKS_AND_ROUTES | 0x4 | 1 << 23 | 1 << 24;
 
-    /** When {@link #macs} reaches this size, it is cleared. That only causes extra reports of changes. */
+    /** The size at which the MAC address cache is cleared. Clearing only causes redundant change notifications. */
     private static final int MAX_NEIGHBOURS = 65536;
 
     private final Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
@@ -82,14 +82,14 @@ public final class NetworkChanges implements AutoCloseable {
         while (true) {
             long bytes = NetlinkSocket.RECEIVE.callErrno(socket.number(), buffer, buffer.byteSize(), Libc.MSG_DONTWAIT);
             if (bytes == -Errno.ENOBUFS) {
-                // The socket buffer was full, so the kernel dropped messages.
+                // The socket buffer overflowed and events were lost, so assume that the network has changed.
                 changed = true;
             } else if (bytes <= 0) {
                 return changed;
             } else {
                 List<NetlinkMessage> events =
                         NetlinkMessage.all(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
-                changed |= events.isEmpty(); // a truncated datagram could contain any event
+                changed |= events.isEmpty(); // a truncated datagram yields no events, so assume a change
                 for (NetlinkMessage event : events) {
                     changed |= isRelevant(event);
                 }
@@ -110,7 +110,8 @@ public final class NetworkChanges implements AutoCloseable {
         Neighbour neighbour = new Neighbour(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
         ByteBuffer mac = ByteBuffer.wrap(entry.mac());
         if (isDeleted || !mac.hasRemaining()) {
-            // A deleted or unresolved neighbour matters only if it had a MAC address, which flows may have cached.
+            // The neighbour is deleted or unresolved. If it had a MAC address, flows may have cached that address, so
+            // report a change.
             return macs.remove(neighbour) != null || mac.hasRemaining();
         }
         if (macs.size() >= MAX_NEIGHBOURS) {

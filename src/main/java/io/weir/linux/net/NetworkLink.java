@@ -98,7 +98,7 @@ public record NetworkLink(
         return mac;
     }
 
-    /** Whether this interface is stacked directly on the other, as a VLAN, macvlan, bridge or bond is. */
+    /** Whether this interface is directly above {@code other}, like a VLAN on its parent or a bond on a member. */
     public boolean standsOn(NetworkLink other) {
         return lower == other.index || other.master == index;
     }

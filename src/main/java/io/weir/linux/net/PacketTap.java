@@ -31,7 +31,7 @@ public final class PacketTap implements AutoCloseable {
 
     private static final int HEAD_BYTES = 128;
 
-    // Classic BPF, see linux/filter.h.
+    // Constants for classic BPF socket filters, from linux/filter.h.
     private static final short LOAD_WORD = 0x20;
     private static final short JUMP_IF_EQUAL = 0x15;
     private static final short RETURN = 0x06;
@@ -41,9 +41,7 @@ public final class PacketTap implements AutoCloseable {
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
-    /**
-     * With protocol 0, the socket receives nothing until it is bound. So no packet arrives before the filter is set.
-     */
+    /** The socket is opened with protocol 0, so that it receives no packets before it is filtered and bound. */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */

@@ -39,8 +39,8 @@ public record RateLimitedVeth(int first, int second) {
     private static final int LINKLAYER_ETHERNET = 1;
 
     /**
-     * The number of bytes that the token bucket (TBF) qdisc adds to each packet's size. Real packet sizes are
-     * negligible in comparison, so the byte rate limit acts as a packet rate limit.
+     * The TBF qdisc adds this many bytes to each packet's size. All packets then count about the same, which turns the
+     * qdisc's byte rate limit into a packet rate limit.
      */
     private static final int OVERHEAD = 60_000;
 
@@ -109,7 +109,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static void limitRate(int index, int perSecond, int queueLimit) {
         int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
-        // struct tc_tbf_qopt: rate and peakrate (each a struct tc_ratespec), then limit, buffer and mtu
+        // Build a struct tc_tbf_qopt. Its fields are rate (3 words), peakrate (3 words), limit, buffer and mtu.
         NetlinkBody queue = new NetlinkBody()
                 .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
                 .numbers(0, 0, 0)

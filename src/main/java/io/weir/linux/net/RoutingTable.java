@@ -38,7 +38,7 @@ public final class RoutingTable implements AutoCloseable {
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
-    /** Returns empty if there is no route, if the route rejects packets, or if the address belongs to this host. */
+    /** Returns the outgoing interface's index for an address; empty if the address is unreachable or local. */
     public OptionalInt interfaceTo(byte[] address) {
         return routes(address, 0, RTN_UNICAST)
                 .filter(route -> route.has(RTA_OIF))
@@ -47,7 +47,7 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * Returns this host's source address for a destination; empty in the same cases as {@link #interfaceTo}.
+     * Returns this host's source address for a destination; empty if the destination is unreachable or local.
      *
      * @param interfaceIndex the zone of a link-local address; otherwise 0
      */
@@ -89,9 +89,9 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /**
-     * @param priority the metric; the lowest one for a prefix applies
+     * @param priority the route's metric; lower metrics are preferred
      * @param isLocal whether the destination is an address of this host
-     * @param hops the next hops; empty unless it is a unicast route
+     * @param hops the next hops; only unicast routes have any
      * @param protocol the id of the route's creator (RTPROT_*)
      */
     public record Route(
@@ -106,7 +106,7 @@ public final class RoutingTable implements AutoCloseable {
     /** A next hop. {@code gateway} has 4 or 16 bytes, or is empty if the destination is on the link. */
     public record Hop(int interfaceIndex, byte[] gateway) {}
 
-    /** Streams the routes of all routing tables to {@code reader}, because a router can have a million routes. */
+    /** Passes each route of all routing tables to {@code reader}. No list is built, as there can be a million. */
     public static void forEach(Consumer<Route> reader) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.forEach("routes", RTM_GETROUTE, new byte[RTMSG_BYTES], message -> {

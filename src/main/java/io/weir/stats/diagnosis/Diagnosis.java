@@ -57,7 +57,7 @@ public record Diagnosis(
         return meaning(failure, proxy, SEE_EXPLAIN);
     }
 
-    /** @param sourceHint where to look up Weir's source address; appended to the message in full NAT mode */
+    /** @param sourceHint a suffix for the full NAT message that tells the operator how to find the source address */
     private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
@@ -102,8 +102,8 @@ public record Diagnosis(
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // A listener without an address matches packets by their incoming interface. That interface is unknown here.
-        // Assume that routing is symmetric, and prefer the interface of the route to the client.
+        // Guess the client's incoming interface, because a listener without a VIP matches by interface. Assume
+        // symmetric routing, so prefer the interface that leads to the client.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

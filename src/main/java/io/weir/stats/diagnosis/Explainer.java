@@ -40,10 +40,10 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the data path's prediction for a connection into words, with the names and rules of the configuration. */
+/** Explains to the operator how the data path would handle a connection, using the configuration's names. */
 final class Explainer {
 
-    /** With these reasons, the data path passes a packet to the kernel, but the packet reaches no target. */
+    /** The reason codes for packets that are passed to the kernel's stack but never reach a target. */
     private static final Set<Reason> UNSERVED = Set.of(Reason.NOT_SERVICE, Reason.NO_ROUTE, Reason.FORWARDING_OFF);
 
     private static final Set<Reason> REFUSALS_FOR_ALL_TARGETS = Set.of(Reason.SOURCE_LIMITED, Reason.HELLO_REJECTED);
@@ -130,8 +130,8 @@ final class Explainer {
     }
 
     /**
-     * If the operator gives no client port, several targets are possible. The connection then counts as refused only if
-     * the reason applies to every target, as the client's rate limit does.
+     * Whether the connection would certainly be refused. If several targets could be chosen, the reason must apply to
+     * all of them. The client's rate limit is one such reason.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();

@@ -13,7 +13,7 @@ public interface Inspection {
 
     Prediction predict(Question question, int interfaceIndex);
 
-    /** The index of the interface on the route to an address; the loopback interface for a local address. */
+    /** Returns the index of the outgoing interface for an address. For a local address, that is loopback. */
     OptionalInt interfaceTo(IpAddress address);
 
     /** Starts capturing the matching packets. Returns empty while another trace is running. */

@@ -46,7 +46,7 @@ public record Prediction(
     /** The connection's entry in the flow table. {@code owner} is the peer that owns it; empty for this node. */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The connection has ended. The rest of the prediction is for the next connection from the same port. */
+        /** The state of a connection that has ended. The prediction then applies to a new connection from its port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {
