@@ -113,7 +113,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
 
-    /** Another thread may stop the node during this wait. */
+    /** Waits for the first health checks, then notifies systemd. Another thread may stop the node during the wait. */
     public void awaitReady() {
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
@@ -158,8 +158,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. A changed checksum does not count as an
-     * edit: it only means that the file of an allow or deny list has changed.
+     * Requests a reload if the configuration file was edited during startup. Ignores edits to the files of allow and
+     * deny lists, which show up as changed checksums.
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

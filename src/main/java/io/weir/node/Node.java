@@ -136,7 +136,7 @@ public final class Node implements AutoCloseable {
         this.pins = pins;
         this.resources = resources;
 
-        // 1. Remove stale runtime files. Choose the stored revision if revisions are on, else the local configuration.
+        // 1. Remove stale runtime files, and choose the initial configuration.
         ReadyFile.removeUnlessAttached(own.settings().pinPath());
         if (!pins.isAdopted() || !own.settings().revisions()) {
             RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
@@ -216,7 +216,7 @@ public final class Node implements AutoCloseable {
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
-            // Resources close in reverse order. Add the cluster again, so that the node leaves it early in a shutdown.
+            // Register the cluster a second time so that it closes early: resources close in reverse order.
             resources.add(cluster, ClusterService::close);
         });
 
@@ -224,7 +224,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start(counts);
         NodeOutages.connect(this, pinPath, pins.isAdopted());
-        // The polls read the other components. So they get their own scheduler, which is closed first.
+        // Problem detection reads the other components, so it gets its own scheduler, which is closed before them.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Registers a detector for each kind of problem that a node reports. */
 final class NodeOutages {
 
     private NodeOutages() {}

@@ -20,7 +20,7 @@ final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** The interval between scans for expired persistence entries while no proxy uses the persistence table. */
+    /** How often the session persistence table is scanned for expired entries if no proxy uses persistence. */
     private static final long IDLE_ROUND_MS = 60_000;
 
     /** After a scan of the persistence table, the task pauses at least this many times as long as the scan took. */

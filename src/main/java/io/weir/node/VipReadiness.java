@@ -45,7 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** Limits each wait for standby. In this time, a new peer can synchronize and keepalived can run 3 checks. */
+    /** The timeout for each step of entering standby. It allows for a new peer's sync and 3 keepalived checks. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -93,7 +93,10 @@ public final class Announcer {
         return withheld.map(reason -> "not announced: " + reason).orElse("announced");
     }
 
-    /** A BGP route covers all ports of a VIP. So one proxy without a healthy target can withhold the whole VIP. */
+    /**
+     * Decides which VIPs to announce. A BGP route covers all ports, so one proxy without a healthy target can cause the
+     * whole VIP to be withdrawn.
+     */
     private static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {

@@ -9,15 +9,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The BGP routes for the targets' replies in full NAT. Each node announces a host route for each of its own NAT source
- * addresses. It also announces the networks that contain all nodes' source addresses. So a reply normally follows the
- * host route to the node that opened the connection. If that node is gone, the reply follows the network route to any
- * other node, which has a replica of the connection.
+ * The BGP routes for the targets' replies in full NAT. Each node announces a host route for each of its NAT source
+ * addresses, so replies reach the node that opened the connection. Each node also announces the networks that contain
+ * all nodes' source addresses. If a node fails, its replies thus reach a peer, which has a replica of the connection.
  *
- * <p>There is a limitation if a target runs on a node. While a peer is down, the router can send the target's replies
- * back to the target's own node. The replies then arrive on an interface that does not lead to the target, so they look
- * forged. The node forwards them, but does not update the connection's state, and so misses the target's FIN. The
- * handling of PROXY headers depends on that state, so a connection with a PROXY header can stall.
+ * <p>Limitation: if a target runs on a node, its connections with a PROXY header can stall while a peer is down. The
+ * router may send the target's replies back to the same node, where they arrive on an unexpected interface and look
+ * forged. The node forwards them without updating the TCP state, so it misses the target's FIN. PROXY header handling
+ * depends on that state.
  */
 public final class SourcePrefixes {
 

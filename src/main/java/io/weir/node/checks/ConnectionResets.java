@@ -46,7 +46,7 @@ public final class ConnectionResets {
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that still got new connections at the last check, because no target was healthy. */
+    /** The failed targets that were used as a last resort in the previous scan, because no target was healthy. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // A rising count means that this node has taken over more connections, which need a reset too. But if no target
-        // is healthy, a failed target still gets new connections. Keep those while the target is serving.
+        // Reset a target's connections when it first fails, and again if this node takes over more from a peer.
+        // Postpone the second reset while the target serves as a last resort because no target is healthy.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);
@@ -114,7 +114,10 @@ public final class ConnectionResets {
         });
     }
 
-    /** With direct server return, closing connections are reset too: the server may still send after a FIN. */
+    /**
+     * Resets the established TCP connections to these targets. With direct server return, also resets half-closed
+     * connections, because the server may still be sending.
+     */
     private void reset(Set<Place> places, Set<Integer> dsrProxies) {
         List<Flow> ended = new ArrayList<>();
         flows.walk(tracked -> {

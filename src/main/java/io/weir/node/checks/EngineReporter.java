@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // A local fault means that this host has no route or link to the target. Resend the failure if the engine
-        // disagrees about that, which happens after a restart or when the cause of the failure changes.
+        // Report the failure again if the engine's "local fault" flag (no route or link to the target) is outdated.
+        // That happens after a restart, or when the cause of the failure changes.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

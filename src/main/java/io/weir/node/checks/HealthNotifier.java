@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** Above this size, {@link #down} drops the targets that service discovery has removed. */
+    /** Once {@link #down} exceeds this size, targets that service discovery no longer lists are removed from it. */
     private static final int CLEANUP_SIZE = 1_024;
 
     private final Engine engine;
@@ -62,7 +62,7 @@ public final class HealthNotifier {
         });
     }
 
-    /** A slow {@code :notify} program may miss intermediate changes, but it always gets the latest state. */
+    /** Runs {@code :notify} for each target whose health has changed. A slow program may miss intermediate states. */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();

@@ -101,7 +101,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Only the host names of targets are resolved periodically. Those of source routes are merely cached. */
+    /** Sets the host names to track. Target names are resolved periodically; source route names are only cached. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
         Map<String, Duration> hosts = refreshIntervals(desired);
@@ -125,7 +125,7 @@ final class NameLookups implements AutoCloseable {
                 .collect(Collectors.toMap(Named::host, Named::refresh, BinaryOperator.minBy(Duration::compareTo)));
     }
 
-    /** Reports addresses even after a failed lookup: they may be from the cache file, which the engine cannot read. */
+    /** Sends a name's addresses to the engine. After a failed lookup, they may come from the DNS cache file. */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {
             engine.report(

@@ -54,7 +54,7 @@ final class TargetChecks implements AutoCloseable {
     /** Targets whose address is no longer in the DNS answer for their host name. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
 
-    /** The snapshot of the last update. Guarded by {@code this}. */
+    /** Guarded by {@code this}. */
     private Snapshot seen = Snapshot.NONE;
 
     /** The checks that this node runs. Guarded by {@code this}. */
@@ -94,7 +94,7 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Leave a shared target to the peers only while it is healthy and no peer reports a failure.
+        // Skip the checks that are assigned to peers, but only for healthy targets that no peer reports as failed.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
@@ -120,7 +120,10 @@ final class TargetChecks implements AutoCloseable {
                 && IntStream.range(0, after.size()).allMatch(i -> hasSameChecks(before.get(i), after.get(i), settings));
     }
 
-    /** A checked proxy with host names gets new checks after any change, as the names may have new addresses. */
+    /**
+     * Whether a proxy's health checks can be reused. A proxy with host names needs new checks after any change, because
+     * the names may have new addresses.
+     */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();
         Proxy proxy = after.proxy();
@@ -130,7 +133,7 @@ final class TargetChecks implements AutoCloseable {
         return proxy.names().findAny().isEmpty() && (old == proxy || isReweighted(old, proxy));
     }
 
-    /** Compares only the inputs of a {@link Probe}. Weights, target options and route conditions may differ. */
+    /** Whether the proxies differ only in weights, target options or route conditions, which health checks ignore. */
     static boolean isReweighted(Proxy before, Proxy after) {
         List<Target> earlier = before.targets().toList();
         List<Target> later = after.targets().toList();
@@ -217,7 +220,7 @@ final class TargetChecks implements AutoCloseable {
         changed.accept(enabledChecks(configured));
     }
 
-    /** Checks a target now. If the target is assigned to peers, the result does not change its status. */
+    /** Checks a target now. If peers normally check this target, the result does not change the target's health. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target)
                 .or(() -> Optional.ofNullable(configured.get(target))

@@ -55,8 +55,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
     /**
-     * The targets that proxies with service discovery had at startup. The node does not wait for the first checks of
-     * later targets, because a steady stream of new targets could keep it from becoming ready.
+     * The discovered targets at startup. Readiness does not wait for health checks of targets that are discovered
+     * later, because a steady stream of new targets could delay it forever.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
@@ -73,7 +73,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         this.names = new NameLookups(engine, resolver, dnsCache, discovery);
     }
 
-    /** See {@link NameLookups#start} for {@code optionalHosts} and for the errors. */
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
         names.start(desired, optionalHosts);
         checks.prober.start();
@@ -215,7 +214,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** The query may miss a target that was just added, because updates run in the background. */
+    /** Retries an empty query after an update, because the background task may not have seen a new target yet. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

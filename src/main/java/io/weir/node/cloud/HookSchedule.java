@@ -59,7 +59,7 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** A failed {@code status} is no error before the first {@code take}, as the addresses have not been moved yet. */
+    /** Returns the hook's current error. A nonzero exit of {@code status} is normal until {@code take} has run. */
     Optional<String> failure() {
         return failure;
     }
@@ -91,7 +91,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records a call that gave no exit code. For {@code status} this is always an error: the routing is unknown. */
+    /** Records a hook call that ended without an exit code. Such a call always counts as a failure. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");

@@ -34,7 +34,7 @@ public final class MasterAddresses {
     private final Supplier<Set<String>> nodes;
     private final long started;
 
-    /** Never reset, because this node is assumed to have a peer even after its VRRP daemon stops. */
+    /** Whether a VRRP daemon was ever seen on this host. If so, this node is assumed to have a peer. */
     private boolean hasSeenVrrp;
 
     /**

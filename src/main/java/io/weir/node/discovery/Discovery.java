@@ -38,8 +38,7 @@ import java.util.stream.Collectors;
  * TargetSource#text}. No thread starts before the first source is added. Files are read on separate threads and without
  * a lock, so that a blocked file system delays neither the other sources nor a reload.
  *
- * <p>A configuration rollback may bring back a source that is no longer watched and cannot be read. That source has no
- * targets until a read succeeds.
+ * <p>If a configuration rollback adds an unreadable source back, that source may have no targets until a read succeeds.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -52,7 +51,7 @@ public final class Discovery implements AutoCloseable {
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /** How long an unused source stays watched. A new source is unused while its configuration is being prepared. */
+    /** How long an unused SRV name or target file stays watched, because a pending configuration may need it. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
     private static final BinaryOperator<Duration> SHORTER = BinaryOperator.minBy(Duration::compareTo);
@@ -105,7 +104,7 @@ public final class Discovery implements AutoCloseable {
                 Thread.ofPlatform().name("weir-target-file").daemon().factory());
     }
 
-    /** Sets the configured sources without blocking. To start watching a new source, also call {@link #load}. */
+    /** Sets the configured SRV names and target files, without blocking. New ones are watched after {@link #load}. */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()
@@ -171,7 +170,7 @@ public final class Discovery implements AutoCloseable {
                 .toList();
     }
 
-    /** Ignores results and errors, because {@link #update} handles them. */
+    /** Waits for the futures, up to the timeout. {@link #update} handles their results and errors later. */
     private static void await(List<? extends CompletableFuture<?>> running, Duration timeout) {
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(_ -> null)
@@ -179,7 +178,7 @@ public final class Discovery implements AutoCloseable {
                 .join();
     }
 
-    /** Watches the sources. Begins to read those that the running configuration does not use yet, and returns them. */
+    /** Watches the given SRV names and target files. Returns the new ones, after starting to read them. */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources, Map<String, Listing> restored) {
         if (!isStarted && !isClosed) {
             isStarted = true;

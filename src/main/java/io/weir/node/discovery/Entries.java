@@ -52,8 +52,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // A DNS answer's additional section may be incomplete, for example without AAAA records for a host that
-                // had IPv6 addresses. The entry then has no addresses, so that the host name is looked up.
+                // Use the addresses from the SRV answer only if they cover every address family that the host had
+                // before. Otherwise the answer may be incomplete, so leave the list empty to force a lookup.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

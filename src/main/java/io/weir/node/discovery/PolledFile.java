@@ -12,12 +12,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Polls a file for changes. Not thread-safe.
+ * Polls a file for changes. Unlike inotify, polling follows every symbolic link on the path and works on network file
+ * systems. Not thread-safe.
  *
- * <p>A changed file may still be incomplete, so it is read only when the next poll finds no further change. The
- * exception is a file that has a new inode at every poll. Its writer replaces it by renaming, so it is always complete.
- *
- * <p>Unlike inotify, polling follows every symbolic link on the path and works on network file systems.
+ * <p>To avoid reading a half-written file, this class waits until two polls in a row see the same attributes. It does
+ * not wait if every poll finds a new inode, because the file is then being replaced atomically by renaming.
  */
 final class PolledFile {
 

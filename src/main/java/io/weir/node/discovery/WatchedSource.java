@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
 final class WatchedSource {
 
     /**
-     * How long Weir remembers a target that the source no longer lists. A drained server that vanishes while it
-     * restarts, and returns within this time, is still drained. A restart of Weir forgets the drains of such targets.
+     * How long Weir remembers a target that service discovery no longer lists. A drained target that returns within
+     * this time stays drained, unless Weir has restarted.
      */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
@@ -126,7 +126,7 @@ final class WatchedSource {
         return hosts;
     }
 
-    /** Begins to read the source if that is due or urgent. Never blocks; {@link #finishReading} takes the result. */
+    /** Starts a background read of the target list, if one is due or urgent. See {@link #finishReading}. */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
         boolean isDue = isUrgent || readAt.filter(last -> now - last < pause).isEmpty();

@@ -50,13 +50,13 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // A deadlock blocks every carrier. If a carrier is free, the stall was only a lack of CPU time.
+        // Add carrier threads only if all are busy. If one is free, the stall was a lack of CPU time, not a deadlock.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a new carrier thread only if a task arrives in an empty queue, or if the queue becomes full.
-        // The queue still holds the task from check(), so fill it with empty tasks until a carrier thread starts.
+        // Submit empty tasks until the JDK starts a new carrier thread. When its task queue is not empty, the JDK
+        // starts a carrier only once the queue is full.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

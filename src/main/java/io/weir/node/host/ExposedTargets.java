@@ -34,7 +34,7 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
-    /** Checks the calling thread's network namespace. {@code firewall} is empty if nft could not list the rules. */
+    /** Creates a check for this thread's network namespace. {@code firewall} is empty if nft cannot list the rules. */
     static ExposedTargets behind(Optional<Firewall> firewall) {
         Predicate<String> interfaces = name -> NetworkInterfaces.index(name).isPresent();
         if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {

@@ -35,7 +35,7 @@ final class Firewall {
     /** The size limit of nft's output, enough for about 5,000 rules. Parsing takes ten times this size in heap. */
     private static final int MAX_BYTES = 2 << 20;
 
-    /** A chain that is attached to a hook. {@code key} is a result of {@link Firewall#key}. */
+    /** An nftables chain that is attached to a hook. {@code key} has the form "FAMILY TABLE CHAIN". */
     private record BaseChain(String key, String family, String hook, Outcome policy) {
 
         boolean appliesTo(FirewallPacket packet) {
@@ -115,12 +115,12 @@ final class Firewall {
                 .findFirst();
     }
 
-    /** A chain of firewalld needs different advice, because firewalld discards rules that were added with nft. */
+    /** Whether firewalld owns the chain. firewalld discards any rules that an operator adds there with nft. */
     static boolean isFirewalld(String chain) {
         return chain.startsWith(FIREWALLD);
     }
 
-    /** Searches two chains, because versions of firewalld differ in the chain that maps interfaces to zones. */
+    /** Returns the packet's firewalld zone. The name of the chain that assigns zones depends on the version. */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())

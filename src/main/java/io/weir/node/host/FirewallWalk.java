@@ -67,7 +67,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Redirects and iptables extensions can stop a packet even though their rule has no verdict. */
+    /** Whether a rule without a verdict may still stop the packet, as a redirect or an iptables extension can. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -92,9 +92,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>It may be unknown whether the rule matches. Suppose that the caller wants to prove that the packet is accepted
-     * ({@code wanted} is ACCEPTED). An accept rule that may match proves nothing, so it is skipped. A drop rule that
-     * may match defeats the proof, so the result is UNSURE. The reverse applies if {@code wanted} is DROPPED.
+     * <p>If it is unknown whether the rule matches, this method is conservative. It skips a rule that would give the
+     * {@code wanted} outcome, and returns UNSURE for a rule that would give the opposite outcome.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -41,8 +41,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Disabled forwarding on an attached interface makes {@code GET /ready} fail. On a stacked device, such as a
-     * macvlan, the fault is only reported, because most packets are forwarded before they reach that device.
+     * Reports the interfaces that have IP forwarding disabled. Only the {@code attached} interfaces make {@code GET
+     * /ready} fail. Devices stacked on them, such as macvlans, do not, because most packets never reach those devices.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -64,7 +64,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         return outages;
     }
 
-    /** For IPv6, {@code conf/all} comes first, because writing it also sets the sysctl of every interface. */
+    /** Returns the first forwarding sysctl that is off. IPv6's {@code conf/all} is first, as it sets all others. */
     private Stream<String> disabledSysctl(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

@@ -36,9 +36,9 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0". The VIPs may be unknown, because the BPF maps
-     * are unreadable or a listener accepts any address. The result then names the VRRP instances in which this host is
-     * the master, as in "those of VI_1".
+     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0". If the VIPs are unknown, names the VRRP
+     * instances in the master state instead. That happens if the BPF maps are unreadable or a listener has a wildcard
+     * address.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -49,7 +49,7 @@ public final class HeldVips {
             }
             pinned.read().services().keySet().forEach(key -> listeners.add(key.address()));
         } catch (DataplaneException otherVersion) {
-            // Without listeners, the result is based on the VRRP roles.
+            // The BPF maps are unreadable, so fall back to the VRRP roles.
         }
         Map<IpAddress, String> addresses = HostAddresses.held().stream()
                 .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
@@ -58,7 +58,8 @@ public final class HeldVips {
 
     /**
      * @param roles this host's last reported role (such as master or backup) in each VRRP instance
-     * @param listeners the listeners' addresses; an empty value means any address, and an empty set unreadable maps
+     * @param listeners the listeners' addresses, where an empty Optional is the wildcard address. The set is empty if
+     *     the BPF maps are unreadable
      * @param addresses this host's addresses, with their interfaces
      */
     static List<String> of(
@@ -88,8 +89,8 @@ public final class HeldVips {
     }
 
     /**
-     * A VRRP socket reveals that keepalived runs in the calling thread's network namespace. The process itself may be
-     * invisible if Weir runs as the service user or in a container.
+     * Detects keepalived by its VRRP socket in the calling thread's network namespace. This works even if Weir cannot
+     * see keepalived's process, for example from a container.
      */
     public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")
@@ -121,7 +122,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived's file. Empty if keepalived is not running, or the list may be incomplete. */
+    /** Returns the VIPs in keepalived.conf. Empty if keepalived is not running, or if some VIPs may be unknown. */
     static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)

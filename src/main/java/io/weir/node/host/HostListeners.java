@@ -50,9 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #resolved} splits a proxy into one proxy per VIP. This method undoes the split for proxies that translate
-     * between IPv4 and IPv6, because their VIPs must be checked together. For example, an IPv4 VIP can be the NAT
-     * source address for the clients of an IPv6 VIP.
+     * Merges the per-VIP copies of a proxy (see {@link #resolved}) if the proxy translates between IPv4 and IPv6. Its
+     * VIPs must be checked together, because one VIP can be the NAT source address for the clients of another.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

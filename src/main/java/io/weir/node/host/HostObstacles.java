@@ -69,7 +69,7 @@ public final class HostObstacles {
                 .toList();
     }
 
-    /** Looks up only the routes that are needed, because each target costs a request to the kernel. */
+    /** Looks up the routes to the targets of the selected proxies only, because each lookup is a kernel request. */
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());
@@ -135,8 +135,8 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns only the warnings of {@link #beforeStart}, for {@code weir setup --from}. keepalived has not loaded its
-     * new configuration yet, so this method assumes that the source NAT addresses will move with the VIPs.
+     * Returns the warnings about this host for {@code weir setup --from}. Assumes that keepalived will move the source
+     * NAT addresses with the VIPs once it loads its new configuration.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();

@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * The engine must attach the data path to the interface on which a new target replies. A short delay is harmless,
-     * because until then the TC egress program translates the replies as they leave this host.
+     * How often to check for new targets, whose replies may arrive on an interface without the data path. The delay is
+     * harmless, because the TC egress program translates those replies until the data path is attached there.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -98,7 +98,7 @@ public final class HostWatch implements AutoCloseable {
         return this;
     }
 
-    /** A report can fail if an interface disappears during the lookup, or if no file descriptor is free. */
+    /** Reports interfaces and routes to the engine. Failures, such as a vanished interface, are retried later. */
     private synchronized void reportAll() {
         try {
             mustRetry = false;
@@ -136,9 +136,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. A target on this host is mapped to "lo", because its
-     * replies arrive there after this node takes over a flow from a peer. Targets such as 127.0.0.1 are omitted,
-     * because no peer can have a flow to them.
+     * Returns the interface on which each target's replies arrive. Targets on this host map to "lo", which is needed
+     * for flows taken over from a peer. Loopback addresses are omitted, because no peer can have a flow to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

@@ -36,7 +36,7 @@ public final class InferredRoles implements VipWatch.Inference {
         return Optional.of(roles);
     }
 
-    /** Also tries keepalived's default configuration file, because Weir may be unable to see keepalived's process. */
+    /** Finds keepalived's configuration file. Also tries the default path, because the process may be invisible. */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<Path> named = ProcessHandle.allProcesses()
                 .flatMap(process -> keepalivedCommandLine(process.pid()))

@@ -42,7 +42,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return canBind(port);
     }
 
-    /** The test socket does not listen and has SO_REUSEADDR, so it never blocks a real server. */
+    /** Tries to bind a socket. It has SO_REUSEADDR and does not listen, so a real server can still take the port. */
     private boolean canBind(int localPort) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

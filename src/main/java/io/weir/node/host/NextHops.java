@@ -53,7 +53,6 @@ final class NextHops {
         }
     }
 
-    /** The order of the routes does not matter. */
     void add(Route route) {
         for (Hop hop : route.hops()) {
             if (hop.gateway().length > 0) {

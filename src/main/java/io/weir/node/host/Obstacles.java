@@ -36,7 +36,7 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** If this is false, callers can skip the route lookups and pass no paths to {@link #of}. */
+    /** Whether the firewall filters forwarded packets. If not, callers need not look up the routes to the targets. */
     boolean mayDropReplies() {
         return firewall.filter(rules -> rules.filters("forward")).isPresent();
     }
@@ -74,7 +74,7 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
                 .map(Finding::problem);
     }
 
-    /** If the firewall drops VRRP advertisements, two nodes take the same VIPs. */
+    /** Reports a firewall that drops VRRP advertisements, which would make two nodes take the same VIPs. */
     public Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput("VRRP adverts", FirewallPacket.input(family, "vrrp", from, Optional.empty()))
                 .map(Finding::problem);
@@ -101,7 +101,10 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return dropped(listen, target, traffic, protocol -> FirewallPacket.input(family, protocol, via, port));
     }
 
-    /** Conntrack marks a remote target's TCP replies as invalid, because the requests bypassed conntrack. */
+    /**
+     * Returns advice if the firewall drops a target's replies. TCP replies are tested with the conntrack state
+     * "invalid", because conntrack never sees the requests.
+     */
     private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
         Family family = target.address().family();
         Optional<Integer> port = Optional.of(target.orPort(listen.port()).port());
@@ -113,10 +116,10 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Returns advice if the firewall drops the traffic. Clients of a listener for both TCP and UDP often use only one
-     * of the two, so such a listener counts as blocked only if both protocols are dropped.
+     * Returns advice if the firewall drops the traffic. A listener for both TCP and UDP counts as blocked only if both
+     * are dropped, because clients often need just one protocol.
      *
-     * @param sample builds a packet for a protocol name, with the first of the target's ports
+     * @param sample builds a test packet for "tcp" or "udp"
      */
     private Optional<String> dropped(
             Listen listen, Endpoint target, String traffic, Function<String, FirewallPacket> sample) {

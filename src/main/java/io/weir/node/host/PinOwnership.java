@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 public record PinOwnership(Path path, PinLock lock, boolean isAdopted) {
 
-    /** An existing directory does not imply a data path: root may create an empty one before the service starts. */
+    /** Whether nothing is pinned at this path. Root may have created an empty directory there before Weir started. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

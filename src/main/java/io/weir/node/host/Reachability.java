@@ -9,7 +9,6 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 import jdk.net.ExtendedSocketOptions;
 
-/** Tests whether a TCP port accepts connections. */
 public final class Reachability {
 
     private static final int TIMEOUT_MS = 1500;

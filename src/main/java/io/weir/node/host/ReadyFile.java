@@ -26,7 +26,7 @@ public final class ReadyFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** Short, because this host can take no VIP until a poll notices that the first sync with the peers has ended. */
+    /** The poll interval during the first sync with the peers. It is short, so that the host becomes ready quickly. */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(20);
 
     private static final String READY = "ready";
@@ -66,9 +66,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a leftover ready file if no data path is attached. Call this before attaching, or {@code weir-ready}
-     * would succeed too early. Such a file is common, because the Debian package starts a node without proxies, and
-     * that node writes "ready" at once.
+     * Removes a stale ready file if no data path is attached. Call this before attaching, or {@code weir-ready} would
+     * succeed too early. A Debian installation leaves such a file, because it starts a node without proxies.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 
 /**
  * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
- * line formats are fixed. Each name identifies the node by its BPF pin path, in one of two forms. Format argument 1 is
- * a hash of the path ({@link PinLock#position}). Argument 2 is the path with its slashes URL-encoded, which is easy
- * for shell scripts to compute.
+ * line formats are fixed.
+ *
+ * <p>In the name patterns, {@code %1$} is a hash of the node's BPF pin path ({@link PinLock#position}). {@code %2$} is
+ * the pin path with URL-encoded slashes, which shell scripts can compute easily.
  */
 public enum RuntimeFile {
     /** Whether this host is ready to take the VIPs. World-readable, as keepalived's scripts may run as any user. */

@@ -29,7 +29,7 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** The last known MAC of each server. A failed server keeps its MAC, as it may recover while Weir is stopped. */
+    /** The last known MAC of each server. Failed servers are kept, because they may recover while Weir is stopped. */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {

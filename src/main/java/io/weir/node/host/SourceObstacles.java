@@ -51,7 +51,10 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::problem));
     }
 
-    /** In direct server return, the targets also have the VIP. So a target drops packets from the VIP as spoofed. */
+    /**
+     * Reports a VIP that this host uses as its source address towards the targets. With direct server return, the
+     * targets also have the VIP, so they drop such packets as spoofed.
+     */
     private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent() && isRouteSource(vip))
@@ -61,8 +64,8 @@ record SourceObstacles(
     }
 
     /**
-     * If this host lacks a tunnel's source address, the tunnel's packets may be filtered and ICMP errors are lost.
-     * Health checks would not notice, because they use the host's own address.
+     * Reports tunnel source addresses that this host does not have. Packets from such an address may be filtered, and
+     * ICMP errors are lost. Health checks miss this fault, because they use the host's own address.
      */
     private Stream<String> foreignTunnelSources() {
         return proxy.sourceAddresses(settings).stream()
@@ -72,8 +75,8 @@ record SourceObstacles(
     }
 
     /**
-     * Direct server return without a tunnel rewrites only the MAC address. The destination IP address stays the VIP, so
-     * a router would send the packets back to the load balancer.
+     * Reports targets behind a router, which direct server return cannot reach without a tunnel. The packets are still
+     * addressed to the VIP, so the router would send them back.
      */
     private Stream<String> offLink() {
         boolean isByMac = proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC));

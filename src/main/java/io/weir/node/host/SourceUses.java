@@ -69,8 +69,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the source NAT addresses that one proxy's targets see. A target on this host normally sees the clients'
-     * own addresses. So such a target is included only if its connections are translated between IPv4 and IPv6.
+     * Returns the source NAT addresses that these targets see. Targets on this host are omitted, because they see the
+     * clients' real addresses, unless the proxy translates between IPv4 and IPv6.
      */
     List<SourceUse> towards(Collection<Endpoint> targets) {
         Map<SourceUse, Integer> counts = new LinkedHashMap<>();
@@ -118,12 +118,12 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // The source is the VIP if the VIP is in the target's subnet, and this host's own address otherwise. A listener
-        // without an address accepts any local address as its VIP, so either source is possible.
+        // Source NAT uses the VIP if the VIP is in the target's subnet, and this host's address otherwise. A wildcard
+        // listener has no fixed VIP, so both are possible.
         Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);
-        // IPv4/IPv6 translation follows the same rule, but considers only the first VIP of the target's family.
+        // With IPv4/IPv6 translation, only the first VIP of the target's family can be the NAT source address.
         boolean isFirstVip = vips.stream()
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)

@@ -27,7 +27,7 @@ public record StandbyFile(Path path, Path untilReboot) {
         OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
     }
 
-    /** Syncs the directory before returning, because a reboot may follow at once. */
+    /** Creates or removes the standby file, and syncs the change to disk because a reboot may follow at once. */
     public void set(boolean standby) throws IOException {
         if (standby) {
             OwnFiles.replace(path, "", OwnFiles.FOR_ALL);

@@ -8,9 +8,7 @@ public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /**
-     * Several nodes can run on one host, each with its own BPF pin path. A hash of that path keeps their files apart.
-     */
+    /** Returns a state file's path. A hash of the BPF pin path separates the files of several nodes on one host. */
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
         boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());

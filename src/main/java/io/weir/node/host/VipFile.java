@@ -47,7 +47,7 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The lines must be the same on master and backup, so ignore the /32 and /128 subnets of the master's VIPs.
+        // Ignore /32 and /128 networks, such as assigned VIPs, so that master and backup write the same file.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

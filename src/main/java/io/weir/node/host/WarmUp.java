@@ -35,7 +35,7 @@ public final class WarmUp {
         } catch (IllegalAccessException impossible) {
             throw new AssertionError(impossible);
         } catch (LinkageError failed) {
-            // For example, libbpf is missing. The main thread will fail on the same class, and report the error.
+            // Ignore the error, such as a missing libbpf. The main thread will get the same error and report it.
         }
     }
 }

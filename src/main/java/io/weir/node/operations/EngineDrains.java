@@ -30,7 +30,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     @Override
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-        // A timeout of 0 is reserved for drains that Weir starts itself.
+        // Round the timeout up to 1 ms, because 0 is reserved for drains that Weir starts itself.
         Optional<Duration> aboveZero = timeout.map(time -> time.toMillis() < 1 ? Duration.ofMillis(1) : time);
         Snapshot begun = commands.executeAndStore(new Event.StartDrain(proxy, target, aboveZero));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
@@ -62,7 +62,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         }
     }
 
-    /** A drain counts as cancelled if its target was removed, or if a newer drain replaced it. */
+    /** Returns a drain's current status, which is "cancelled" if the target was removed or a newer drain began. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;

@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Connection statistics, from the data path's counters and events. */
 public record NodeStats(Operations operations, FlowStatistics statistics, Connections table, DataPathCounts counts)
         implements Stats {
 

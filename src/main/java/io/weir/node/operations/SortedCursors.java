@@ -26,18 +26,16 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors that are sorted in one batch. A batch fits in a CPU core's cache. A stored batch exceeds
-     * 128 KiB, so that malloc returns its memory to the kernel.
-     *
-     * <p>The value must be a power of two and at most 2^14, because {@link #sort} packs a batch index into the low bits
-     * of a long.
+     * The number of cursors in a batch. A batch fits in a CPU core's cache, but exceeds 128 KiB, so that free() returns
+     * its memory to the kernel. Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index
+     * into the low bits of a long.
      */
     private static final int RUN = 4096;
 
     /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
     private static final int WORDS = 5;
 
-    /** The storage is compacted when it holds this many times more cursors than are left to take. */
+    /** Memory is compacted when the ratio of stored cursors to unread cursors reaches this value. */
     private static final int SHRINK_FACTOR = 32;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -51,7 +49,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** The largest cursor that the last overflow kept. Adding a larger cursor would leave a gap in the order. */
+    /** Set when the buffer overflows. Cursors above this bound were dropped, so new ones above it are dropped too. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**
@@ -95,7 +93,7 @@ final class SortedCursors implements AutoCloseable {
         }
     }
 
-    /** Returns the largest cursor that is kept. {@code count} must be at least 1. */
+    /** Keeps only the {@code count} smallest cursors (at least 1), and returns the largest of them. */
     private Cursor keepSmallest(int count) {
         endRun();
         Queue<Run> all = runs;

@@ -25,14 +25,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The connections in the flow table. Listings and totals omit flows past their idle timeout; {@link #end} does not.
+ * The connections in the flow table. Listings and totals omit timed-out flows, but {@link #end} includes them.
  *
- * <p>Pages are sorted, but the table is not, and scanning it for every page would take quadratic time. So if a page
- * starts after a cursor, a {@link Listing} caches the sorted keys of the remaining connections. Each page takes the
- * next keys from this cache, and reads their flows from the table. If the cache has expired, a page needs a new scan.
- *
- * <p>Connections that start after the scan may be missing from the pages. Building a cache takes up to 250 MB outside
- * the heap.
+ * <p>Connections are listed in sorted pages. Scanning the unsorted table for every page would take quadratic time, so a
+ * {@link Listing} caches the sorted keys from the second page on. Building this cache takes up to 250 MB outside the
+ * heap. Connections that start after the scan may be missing from the pages.
  */
 public final class TrackedConnections implements Connections {
 
@@ -145,7 +142,7 @@ public final class TrackedConnections implements Connections {
         }
     }
 
-    /** Takes the newest matching listing, because an older listing may lack recently opened connections. */
+    /** Removes and returns the newest cached listing for this query. Older listings may lack recent connections. */
     private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
         Optional<CachedListing> found = cache.reversed().stream()
                 .filter(cached ->
@@ -227,8 +224,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // Reading only the keys is faster, but cannot filter out timed-out flows. So it needs a large buffer: a
-            // small one could fill up with such flows and force another scan.
+            // A scan of only the keys is faster, but includes timed-out flows. Use it only with a large buffer, because
+            // those flows could fill a small buffer and force another scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

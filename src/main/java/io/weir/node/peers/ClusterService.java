@@ -171,7 +171,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** The future completes when the comparison with the peers has started, not when it ends. */
+    /** Compares this node's flows with the peers' copies. The future completes as soon as the comparison starts. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -233,7 +233,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** Keeps a starting node from taking a VIP while {@code unfetched} describes missing configuration revisions. */
+    /** Keeps a starting node from taking a VIP until it has fetched the cluster's configuration revisions. */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -245,8 +245,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * This node may have dropped replicated flows whose target or proxy was unknown. So after a configuration change,
-     * it asks the peers to resend them.
+     * Waits for a change of proxies or targets, then asks the peers to resend their flows. Before the change, this node
+     * may have dropped flows because it did not know their proxy or target.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
@@ -335,9 +335,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own share of the source NAT ports, in node id order. This avoids collisions after a failover:
-     * the targets may still have connections from the failed node that no other node knows about. For the same reason,
-     * the shares do not change when a node leaves.
+     * Divides the source NAT ports among the nodes, in node id order. After a failover, new connections then cannot
+     * collide with the failed node's unreplicated connections. This is also why the ports are not divided again when a
+     * node leaves.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

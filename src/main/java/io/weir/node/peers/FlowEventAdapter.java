@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // Weir itself may have reset the connection. Peers then need the idle time, to distinguish a reset by
-                // :on-idle :reset from a reset by an operator.
+                // If Weir deleted the flow, send its idle time, so that peers can tell whether an idle timeout or an
+                // operator reset the connection.
                 if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

@@ -8,9 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a starting node from taking a VIP until it has its peers' state and connections, or until the transfer makes no
- * progress for {@link #STALL_TIMEOUT}. Older Weir versions do not report progress, so the wait may end too early. A
- * node that is excluded from the cluster waits until it is admitted. Peers that join later cause no second wait.
+ * Keeps a starting node from taking a VIP until it has its peers' state and connections. The wait also ends after
+ * {@link #STALL_TIMEOUT} without progress, unless the node is excluded from the cluster. The node waits only once, even
+ * if more peers join later.
+ *
+ * <p>Peers with an older Weir version report no progress, so the timeout may expire during their transfer.
  */
 public final class InitialSync {
 

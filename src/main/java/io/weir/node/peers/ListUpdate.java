@@ -21,15 +21,15 @@ import java.util.stream.Collectors;
 
 /**
  * The allow and deny lists whose files have changed on this node. The cluster's configuration stores a copy of each
- * list, so the file is needed only where the operator edits it. If a file is older than the copy, or is missing as on a
- * rebuilt host, the copy stays in use and the reload succeeds.
+ * list. If a file is missing or older than that copy, a reload keeps the copy.
  *
- * @param changed the new content, by file
- * @param ignored a warning for each outdated file, and for each missing file whose stored copy came from this node
+ * @param changed the new content of each changed file
+ * @param ignored warnings about outdated or missing files. Only the node that supplied a list warns if its file is
+ *     missing
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** No file has changed. Applying this still adds the active lists to a cluster configuration that lacks them. */
+    /** An empty update. Applying it saves the current allow and deny lists in the cluster's configuration if needed. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**

@@ -24,7 +24,7 @@ final class ListingComparison {
 
     private static final long MIN_WINDOW_MS = 10_000;
 
-    /** This node's target sources (SRV names and files). The key is the hash that peer messages use for the source. */
+    /** This node's SRV names and target files, keyed by the hash that identifies them in messages to peers. */
     private Map<String, Own> own = Map.of();
 
     private final Map<PeerSource, History> peers = new HashMap<>();
@@ -35,7 +35,7 @@ final class ListingComparison {
 
     record Difference(NodeId peer, String source) {}
 
-    /** One node's recent lists from one source. {@code lastSeen} maps a list's hash to when the node last had it. */
+    /** The target lists that a node has recently discovered. {@code lastSeen} is keyed by the hash of a list. */
     private record History(long began, Map<String, Long> lastSeen) {
 
         void expire(long before) {

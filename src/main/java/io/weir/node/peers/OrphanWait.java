@@ -8,9 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait while its peers hold orphans. An orphan is a replica of a connection whose owner, the node
- * that forwarded it, is down. Only an owner sends its connections to other nodes. So the starting node cannot get an
- * orphan until the owner returns or a peer becomes the new owner.
+ * Makes a starting node wait while its peers hold orphans: replicated connections whose owner node is down. Only a
+ * connection's owner replicates it, so the starting node cannot receive an orphan until it has a live owner again.
  *
  * <p>The peers are polled in the background. Not thread-safe.
  */
@@ -30,7 +29,7 @@ final class OrphanWait {
         this.query = query;
     }
 
-    /** Does not block. */
+    /** Returns why the starting node must still wait, or empty. Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();

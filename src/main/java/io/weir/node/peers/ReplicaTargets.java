@@ -43,9 +43,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Asks the engine to add the targets of these replicated flows to the data path's target map.
      *
-     * <p>Skips the flows of proxies with {@code :on-unhealthy :reset}. These proxies reset connections to any target
-     * that is not in their target list. If the target had an index, the flow would be reset right after a takeover.
-     * Without an index, the flow only stalls, and can continue once this node discovers the target.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}, because after a failover they would reset the flows to such
+     * unlisted targets. A skipped flow only stalls until this node discovers its target.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -57,7 +56,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(targets);
     }
 
-    /** Avoids a stream, whose collector allocates a lambda for each flow. That is slow without the C2 compiler. */
+    /** Uses a loop, because a stream collector allocates a lambda per flow, which is slow without the C2 compiler. */
     private static Map<String, List<FlowRecord>> tcpByProxy(List<FlowRecord> flows) {
         Map<String, List<FlowRecord>> byProxy = new HashMap<>();
         for (FlowRecord flow : flows) {
@@ -68,7 +67,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         return byProxy;
     }
 
-    /** Port 0 stands for a target that is configured without a port. */
+    /** Adds each flow's target to {@code targets}. A target that is configured without a port is added with port 0. */
     private static void addTargets(Proxy proxy, List<FlowRecord> flows, Set<Endpoint> targets) {
         boolean keepsPorts = proxy.hasTargetsWithoutPort();
         for (FlowRecord flow : flows) {
@@ -79,8 +78,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Asks the engine to put a removed target back into the data path if a replicated flow uses it. The engine removes
-     * only targets that have no flows. But a peer can send a flow just after the engine has checked.
+     * Asks the engine to restore any removed target that a replicated flow uses. This covers a race: a peer's flow can
+     * arrive just after the engine has found the target unused.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

@@ -47,7 +47,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that need not resolve. A rollback adds its names, so that it works while DNS is down. */
+    /** Host names that may stay unresolved. They include those of a rollback, which must work while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();

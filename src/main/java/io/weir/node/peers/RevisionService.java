@@ -139,7 +139,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 if (head.isEmpty()) {
                     throw refused("the first revision has no predecessor to roll back to: omit --confirm");
                 }
-                read(head.map(Header::id)); // must be readable, because it is restored if the change is not confirmed
+                read(head.map(Header::id)); // fail now if the revision to roll back to is unreadable
             }
             RevisionTexts.Built built = texts.written(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
@@ -224,7 +224,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private enum Purpose {
         CHANGE,
-        /** Resolves the conflict after a network partition: confirms the newest revision or restores a lost one. */
+        /** Chooses between conflicting configuration revisions after a network partition. */
         SETTLEMENT
     }
 
@@ -267,7 +267,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
             Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
-            runStep(() -> {}); // the no-op makes runStep refresh "view", so the caller sees the new revision
+            runStep(() -> {}); // refresh "view", so that the caller sees the new revision
             return done;
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);

@@ -41,7 +41,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** The parser would miss a corrupt list, because it skips lists whose recorded checksum is unchanged. */
+    /** Throws if an allow or deny list is corrupt. The parser does not check lists whose checksum it already knows. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

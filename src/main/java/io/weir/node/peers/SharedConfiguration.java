@@ -117,7 +117,7 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /** Returns how each live peer's configuration differs, by peer name. A value is empty if the peer is silent. */
+    /** Returns each live peer's configuration differences. The Optional is empty if the peer does not respond. */
     public Map<String, Optional<List<Change>>> differences() {
         return comparison.map(Comparison::differences).orElse(Map.of());
     }

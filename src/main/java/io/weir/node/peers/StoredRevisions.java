@@ -124,8 +124,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Keeps the node from starting with an older revision than it ran last. If the last revision is unknown, a damaged
-     * newer revision also prevents the start, because the node may have run that revision.
+     * Refuses to start if the configuration revision that the node last ran is missing or damaged. If there is no
+     * record of which revision ran, any damaged revision newer than {@code start} prevents the start.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -200,7 +200,7 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Stores the first configuration revision. Call this after applying it, so that a faulty one is never stored. */
+    /** Stores the first configuration revision. Call this only after the revision was applied successfully. */
     public void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {

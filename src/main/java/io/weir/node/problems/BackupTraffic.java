@@ -68,8 +68,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets may be routed to a
-     * master without being assigned to it. So such a VIP is omitted if this node is the master of any VRRP instance.
+     * Maps proxy numbers to the VIPs that other nodes hold. On a VRRP master, VIPs outside the local subnets are
+     * omitted, because they may be routed to this node without being assigned to it.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds groups without a usable target. Reports one problem per proxy, which may have thousands of groups. */
+/** Finds target groups without a usable target. Reports once per proxy, as there may be thousands of groups. */
 public final class EmptyGroups {
 
     private EmptyGroups() {}

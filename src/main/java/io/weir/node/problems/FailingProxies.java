@@ -28,11 +28,11 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because their
- * source address differs from that of the clients' connections. Not thread-safe.
+ * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they use
+ * a different source address. Not thread-safe.
  *
- * <p>The failures come from the {@link FailureLog}, because the data path's counters lack the protocol and start time.
- * UDP is ignored: one request and its reply do not count as a success, so a working proxy could show only failures.
+ * <p>UDP is ignored, because the data path does not count a single request and reply as a success. Failures are read
+ * from the {@link FailureLog}, because the data path's counters lack the protocol and start time.
  */
 public final class FailingProxies {
 
@@ -44,13 +44,10 @@ public final class FailingProxies {
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /**
-     * Older failures are ignored. Age counts from the start of the connection, so the limit for a connection that timed
-     * out is longer by {@code :syn-timeout-sec}.
-     */
+    /** How long after its start a failed connection counts. For timeouts, {@code :syn-timeout-sec} is added. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading the counters is slow, so the pause between reads grows with their number: 8 s for 16,000 targets. */
+    /** Reading the BPF counters is slow, so each counter adds this to the poll interval: 8 s for 16,000 targets. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -63,7 +60,7 @@ public final class FailingProxies {
 
     /**
      * @param opened the total number of a proxy's successful connections
-     * @param since failed connections that began earlier are ignored. Advances after a success or the loss of the VIP
+     * @param since the time from which failures count; reset when a connection succeeds or this host loses the VIP
      * @param reportFrom the earliest time at which the proxy may be reported as failing
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
@@ -81,7 +78,7 @@ public final class FailingProxies {
         Set<Integer> foreign = BackupTraffic.foreignVips(snapshot, roles, host).keySet();
         List<ProxyStatus> watched = snapshot.proxies().stream()
                 .filter(status -> !isInactive && !foreign.contains(status.number()))
-                // In direct server return, Weir sees no replies, so spoofed SYNs look like unanswered connections.
+                // Skip direct server return: Weir sees no replies there, so spoofed SYNs would look like failures.
                 .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.DSR)
                 .filter(status -> !EmptyGroups.existIn(status))
                 .toList();
@@ -122,8 +119,8 @@ public final class FailingProxies {
     }
 
     /**
-     * After this host loses a VIP, no successful connection will arrive to clear the warning. The loss is detected from
-     * the host's addresses, because the node may not know its VRRP roles.
+     * Clears a proxy's failures when this host loses the VIP, because no successful connection will come to clear them.
+     * Checks the host's addresses, because the VRRP roles may be unknown.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

@@ -43,7 +43,7 @@ public final class MissingVips {
     private final LineFile file;
     private final Map<IpAddress, Holding> held = new TreeMap<>();
 
-    /** Never reset, because this host is assumed to have a peer even after its VRRP daemon stops. */
+    /** Whether a VRRP daemon was ever seen on this host. If so, this host is assumed to have a peer. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
@@ -83,11 +83,10 @@ public final class MissingVips {
         }
     }
 
-    /** Writes the version, and then a line for each VIP: address, interface and master instances, separated by tabs. */
     private void store(HostAddresses host) {
         List<String> lines = new ArrayList<>(List.of(VERSION));
         held.forEach((vip, last) -> {
-            if (host.isOnLink(vip)) { // a routed VIP works unassigned, so the next start must not report it as lost
+            if (host.isOnLink(vip)) { // skip routed VIPs, which work without being assigned to this host
                 lines.add((vip + "\t" + last.interfaceName() + "\t" + String.join("\t", last.masters())).strip());
             }
         });

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls each problem detector once a second. A problem is reported once it has lasted as long as
- * {@link Kind#patience} says, and is cleared when the detector no longer finds it. Both events are logged.
+ * Polls each problem detector once a second. A problem is reported after a grace period ({@link Kind#patience}), and is
+ * cleared when the detector no longer finds it. Both events are logged.
  */
 public final class OutageWatch {
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long a shortage is reported after the last refusal: longer than the time between a client's retries. */
+    /** How long the warning lasts after a refused connection. It must exceed a client's retry interval. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

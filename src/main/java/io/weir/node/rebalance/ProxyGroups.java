@@ -39,7 +39,7 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The pools, by their targets' effective weights. Groups with the same targets and weights share a pool. */
+    /** Each key maps targets to their effective weights, so groups with equal targets and weights share a pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */
@@ -50,7 +50,7 @@ final class ProxyGroups {
     private final TargetLoads loads;
     private final Map<Endpoint, Integer> indices = new HashMap<>();
 
-    // In the next three fields, a group is a map from a target's data path index to the target's pool member.
+    // Each Map<Integer, Member> is one target group, keyed by the target's index in the data path.
     private final Map<Integer, Member> defaultGroup;
     private final Map<Cidr, Map<Integer, Member>> bySource = new HashMap<>();
     private final Map<String, Map<Integer, Member>> byServerName = new HashMap<>();

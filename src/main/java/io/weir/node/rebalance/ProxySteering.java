@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * The time limit for restoring a proxy's normal weights. Restoring them needs a new lookup table, so it fails if
-     * the BPF map of lookup tables is full. A retry can succeed, because an unused table is freed after 2 s.
+     * How long to retry restoring a proxy's normal weights. An attempt fails if the BPF map has no room for a new
+     * lookup table, but unused tables are freed after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Prefers the underloaded targets, and waits for the data path. Returns an error message on failure. */
+    /** Makes the data path send new connections to the underloaded targets. Returns an error message on failure. */
     Optional<String> update() {
         pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
         return install(new Steering(pools.stream()
@@ -34,15 +34,14 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // If the engine still has the temporary weights, it has refused the command, so retry. A failed write to the
-        // data path needs no retry here, because the engine retries that write itself.
+        // Retry until the engine accepts the normal weights. The engine itself retries failed data path writes.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }
         return error;
     }
 
-    /** Waits for the engine's next state, which may have freed a lookup table. Returns false after the deadline. */
+    /** Waits until the engine's state changes. Returns false after the deadline. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

@@ -126,7 +126,7 @@ final class Rebalance implements RunningRebalance {
                 name, RebalanceStatus.RUNNING, message, planned(), resetCount(), List.of(), List.of(), clients);
     }
 
-    /** Resets the {@code counts[i]} longest-idle connections of each member i. Returns the affected clients. */
+    /** Resets the {@code counts[i]} longest-idle connections of target i. Returns the affected clients. */
     private List<String> resetIdlest(int[] counts) {
         Map<Member, Integer> wanted = new HashMap<>();
         IntStream.range(0, counts.length)

@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail at once, they keep their weights as a last resort. Only temporaryWeight() detects that.
+        // Also test temporaryWeight(): if all targets fail, they all stay in use, so hasSameTargets() sees no change.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -42,9 +42,9 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Detects failed connections to the preferred targets, because health checks may be slow or not configured. A
-     * silently dropped connection may take {@code :syn-timeout-sec} to detect. In direct server return, neither dropped
-     * nor refused connections are detected.
+     * Detects failed connections to the targets that the rebalance steers clients to, because health checks may be slow
+     * or absent. Detecting an unanswered SYN can take {@code :syn-timeout-sec}. With direct server return, unanswered
+     * and refused connections are not detected.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();

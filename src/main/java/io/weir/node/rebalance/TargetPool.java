@@ -90,9 +90,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // New weights need a new lookup table, so keep the old weights while the same targets are underloaded. The old
-        // weights stay correct, because each target's deficit shrinks in proportion to its weight. With least
-        // connections, the weights do not depend on the deficits at all.
+        // Change the weights only if the set of underloaded targets has changed, because new weights need a new lookup
+        // table. Until then the old weights stay correct, because these targets fill up in proportion to them.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Runs the reloads that are requested through the admin API, and returns their results to the caller. */
 public record AdminReload(Reload reload, ConfigSource source) implements ManagedNode.Reload {
 
     @Override
@@ -34,7 +33,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return outcome(() -> dry ? reload.preview(reading.get()) : reload.runSent(reading));
     }
 
-    /** A caller of the admin API must not choose which files this host reads or writes. */
+    /** Rejects changed file paths, because an API caller must not choose which files this host reads or writes. */
     private Wanted withOwnFiles(Wanted wanted) {
         Settings own = reload.running().settings();
         Map<String, String> moved = own.revisions()

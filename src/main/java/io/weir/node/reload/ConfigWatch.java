@@ -57,8 +57,8 @@ public final class ConfigWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the directory entries that the kernel reads to find the file (path_resolution(7)). While none of them
-     * changes, the path leads to the same file. The entries' directories contain no symlinks.
+     * Returns each directory entry that the kernel visits to resolve the file's path, following symlinks
+     * (path_resolution(7)). The path can lead to another file only if one of these entries changes.
      */
     private Set<DirectoryEntry> resolvePath() {
         Set<DirectoryEntry> entries = new HashSet<>();
@@ -108,7 +108,10 @@ public final class ConfigWatch implements AutoCloseable {
         }
     }
 
-    /** Returns false if the file changed during the read. Ignores a missing file, as a rename may be under way. */
+    /**
+     * Runs the callback if the file has new content. Ignores a missing file, because a rename may be under way. Returns
+     * false if the file changed during the read.
+     */
     private boolean checkContent() {
         Optional<ByteBuffer> now = content();
         if (changes.hasMore()) {

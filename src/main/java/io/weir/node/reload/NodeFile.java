@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. A node that has stored a revision of the cluster's
-     * configuration does not use the file's proxies. On such a node, errors in the lists are ignored.
+     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node takes its
+     * proxies from a stored cluster configuration instead of this file.
      *
      * @throws ConfigException with all errors in the file
      */

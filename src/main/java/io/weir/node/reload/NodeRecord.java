@@ -68,7 +68,7 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /** Locates the running node that uses this file. Without such a node, reads the file, even if it has errors. */
+    /** Locates the node that runs this configuration file. Falls back to the settings in the file, even if invalid. */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         return running(source, written.flatMap(node -> node.adminApi().apiKey()))

@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A new revision that is refused this quickly has probably collided with another reload, and is retried. */
+    /** A change that is refused within this time is retried, because it probably collided with another reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -75,7 +75,10 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         lists.ignored().forEach(LOG::warn);
     }
 
-    /** {@code known} is the previous content of the file, and {@code served} is the running revision. */
+    /**
+     * Whether the file's cluster-wide part was edited: it matches neither the previous file ({@code known}), nor the
+     * running configuration ({@code served}), nor the defaults.
+     */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
@@ -85,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // An older Weir version may have saved the cluster's configuration without the allow and deny lists. So
-                // first save the lists that are in use now, which lets a rollback restore them.
+                // First save the current allow and deny lists, so that a rollback can restore them. Older Weir versions
+                // did not store the lists in the cluster's configuration.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

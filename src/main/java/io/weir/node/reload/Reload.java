@@ -103,7 +103,7 @@ public final class Reload {
     private synchronized List<Change> run(
             String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
-        // Closing the executor waits for its tasks, so even a refused reload leaves no work behind that holds heap.
+        // Closing the executor waits for its tasks, so no task keeps using memory after a refused reload.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
@@ -113,7 +113,7 @@ public final class Reload {
             if (wanted.installer().isEmpty()) {
                 requireNewHostsResolve(wanted, running);
             }
-            // Describing a large configuration takes about as long as applying it, so do both at the same time.
+            // Diff and format the configuration in the background, because that can take as long as applying it.
             var differences =
                     CompletableFuture.supplyAsync(() -> Changes.between(running, wanted.desired()), describer);
             var text = CompletableFuture.supplyAsync(() -> ConfigText.compact(wanted.desired()), describer);
@@ -127,7 +127,7 @@ public final class Reload {
                 record.recordOwnFile(wanted.file().desired());
             });
             reportSuccess(trigger, changes);
-            warnings.join().forEach(LOG::warn); // last, because finding them reads files, which may be slow
+            warnings.join().forEach(LOG::warn); // logged last, because collecting the warnings may be slow
             return changes;
         } catch (ConfigException | RefusedException refused) {
             reportFailure(count, Result.REFUSED, trigger, refused);
@@ -246,12 +246,14 @@ public final class Reload {
             compared = Optional.empty();
         }
 
-        /** Suspends the comparison during a reload, when the new file's changes would be mistaken for API changes. */
+        /** Pauses change tracking during a reload, so that edits to the file are not mistaken for API changes. */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }
 
-        /** Lists how the file differs from the running configuration. Empty without a file, or with revisions. */
+        /**
+         * Compares the running configuration with the file. Empty if there is no file, or if {@code :revisions} is on.
+         */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

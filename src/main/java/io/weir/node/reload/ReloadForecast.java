@@ -23,16 +23,16 @@ public final class ReloadForecast {
     private ReloadForecast() {}
 
     /**
-     * Lists the edits in this file that the running node would refuse in a reload. Empty if no node runs with this
-     * file, or if an error occurs.
+     * Lists the edits in this file that the running node would refuse in a reload. Empty if no node is found, or if an
+     * error occurs.
      *
-     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, and no node runs
-     *     with this file, this method looks for a node at the pin path that the file names
+     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, the node may also
+     *     be found through the file's {@code :pin-path}
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {
             if (!Files.isRegularFile(file)) {
-                return List.of(); // the caller has already consumed a pipe's content
+                return List.of(); // a pipe cannot be read a second time
             }
             var node = isReplacement ? NodeRecord.find(file) : NodeRecord.running(file, Optional.empty());
             if (node.isEmpty() || PinLock.holder(node.get().pinPath()).isEmpty()) {

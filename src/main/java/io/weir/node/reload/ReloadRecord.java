@@ -113,7 +113,7 @@ public final class ReloadRecord {
     public static Optional<Entry> read(Path file) {
         try {
             List<String> lines = RuntimeFile.RELOAD.at(file).lines();
-            String[] first = lines.getFirst().split(" ", 2); // the number, and a result or RUNNING
+            String[] first = lines.getFirst().split(" ", 2);
             Optional<Result> result = Stream.of(Result.values())
                     .filter(known -> known.word().equals(first[1]))
                     .findFirst();

@@ -15,7 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Bit 0 of SigIgn stands for SIGHUP. If SIGHUP is ignored when a JVM starts, the JVM never handles it. */
+    /** Matches /proc/PID/status if SIGHUP (bit 0) is ignored. A JVM that starts that way never handles SIGHUP. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -39,7 +39,7 @@ public final class ReloadSignal {
                     + " ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Wait for a reload with a higher number, because a running reload may have read the old file.
+        // Note the last reload's number, to wait for a later reload. One that is running may have read the old file.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(pid);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

@@ -37,12 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guesses the state of targets after an upgrade from a version that wrote no state file. The only evidence is the
- * pinned Maglev tables. A target that has slots in a table was getting connections, so it counts as healthy.
+ * Guesses the targets' state from the pinned Maglev tables, after an upgrade from a version that wrote no state file.
  *
- * <p>A target without slots was out of service for an unknown reason, so it gets one health check. If the check fails,
- * the target counts as unhealthy. If the check passes, bad health cannot be the reason, so the target counts as
- * drained. The real reason may also have been an operator's health override or an open circuit breaker.
+ * <p>A target that is in a table counts as healthy. Any other target was out of service, and gets one health check. If
+ * the check fails, the target counts as unhealthy. Otherwise it counts as drained, although the real cause may have
+ * been a health override or an open circuit breaker.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,7 +81,10 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
         }
     }
 
-    /** Omits targets that {@code state} already takes out of service. Also marks targets with slots as healthy. */
+    /**
+     * Returns a health check for each target that is missing from the Maglev tables for no known reason. As a side
+     * effect, marks the targets that are in the tables as healthy.
+     */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
                 .flatMap(Proxy::hosts)

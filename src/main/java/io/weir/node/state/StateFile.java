@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether a file with the header {@code earlier} belongs to this instance. After {@code weir detach} without a
-         * reboot, only the path of the configuration file identifies the instance.
+         * Whether this process may restore a state file with the header {@code earlier}. It may after a reboot, or if
+         * it took over a pinned data path. Otherwise the header must name the same configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

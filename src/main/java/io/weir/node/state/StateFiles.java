@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files in which a node stores state that would override a new configuration. The files need not exist. The node's
- * id file is left out, because after its removal the peers would report the old id as a dead node.
+ * The state files that would override a new configuration. They need not exist. The node-id file is not included,
+ * because removing it would make the peers report a dead node.
  *
- * @param revisions the revision files, in the order in which to remove them. The files that name the running revision
- *     come before the stored revisions, because a node refuses to start if its running revision is missing
- * @param services the state of the node's services: access lists, discovered targets, drains and standby
- * @param roles the VRRP roles that keepalived last reported
+ * @param revisions the configuration revision files, in removal order. References to the running revision come first,
+ *     because a dangling reference prevents the node from starting
+ * @param services the files for access lists, discovered targets, drains and standby
+ * @param roles the file with the VRRP roles that keepalived last reported
  */
 public record StateFiles(List<Path> revisions, List<Path> services, Path roles) {
 

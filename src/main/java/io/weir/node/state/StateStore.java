@@ -40,7 +40,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for the state files to be written. The command is already in effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Writing is slow with many targets, so each write is followed by a pause this many times as long. */
+    /** The pause after a write, as a multiple of the write's duration. Writes are slow with many targets. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -113,7 +113,7 @@ public final class StateStore implements AutoCloseable {
         Set<String> checked = State.checkedProxies(desired);
         inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // Unless this process took over a running data path, each healthy target must pass a new check first.
+        // Discard the saved "healthy" results, unless this process took over a running data path.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -122,8 +122,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now. Otherwise an early crash would leave pinned BPF maps but no health file. The
-            // next process would then assume that the maps come from an old Weir version; see isInherited().
+            // Create the health file now, in case this process crashes early. Without the file, the next process would
+            // assume an upgrade from an old Weir version; see isInherited().
             observations.write(state);
         }
     }
@@ -131,7 +131,7 @@ public final class StateStore implements AutoCloseable {
     /** Starts storing each change. Call this after the first configuration has been applied. */
     public void start() {
         isStarted = true;
-        // Not a Scheduler task: close() must neither interrupt a write nor wait forever for a blocked disk.
+        // Use a plain thread, because closing a Scheduler could interrupt a write or hang on a blocked disk.
         Thread.ofPlatform().name("weir-state").daemon().start(() -> Interrupts.await(this::storeChanges));
     }
 
@@ -161,12 +161,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        if (state != observedState) { // cached, because the result covers all targets and is needed every second
+        if (state != observedState) { // rebuild only after a change, because this visits every target
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // An older Weir version may have stored the drains in the observations file. Overwrite that file last, so that
-        // a crash between the two writes cannot lose the drains.
+        // Write this file last. Older Weir versions stored the drains in it, so overwriting it first could lose them in
+        // a crash.
         observations.write(observed);
     }
 

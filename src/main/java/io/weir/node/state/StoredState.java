@@ -94,7 +94,6 @@ record StoredState(
         backSince.putAll(other.backSince);
     }
 
-    /** Whether a drain, forced health or a circuit breaker may explain why the target gets no traffic. */
     boolean explains(ProxyTarget target) {
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }

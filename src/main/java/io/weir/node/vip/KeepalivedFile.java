@@ -113,7 +113,7 @@ public final class KeepalivedFile {
                 .toList();
     }
 
-    /** With use_vmac, keepalived creates a macvlan for the VRRP instance, but puts only some addresses on it. */
+    /** Whether keepalived puts this address on the macvlan that it creates for use_vmac. */
     private boolean hasVirtualMac(IpAddress address, String instance) {
         boolean isOfItsFamily = instances.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(instance))
@@ -164,7 +164,7 @@ public final class KeepalivedFile {
         }
     }
 
-    /** In keepalived.conf, a leading {@code @host} limits a line to one host. This method skips that prefix. */
+    /** Stores a keyword and its value. Skips keepalived's {@code @host} prefix, which limits a line to one host. */
     private void putKeyword(String instance, List<String> words) {
         int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
         keywords.computeIfAbsent(instance, _ -> new HashMap<>())

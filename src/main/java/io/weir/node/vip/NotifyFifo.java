@@ -72,7 +72,7 @@ final class NotifyFifo implements AutoCloseable {
         }
     }
 
-    /** Splits a long line into pieces, to limit the memory use. */
+    /** Reads lines until EOF. Overlong lines are split, to limit memory use. */
     private void readLines(FileChannel channel) throws IOException {
         ByteBuffer input = ByteBuffer.allocateDirect(4096);
         ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -128,7 +128,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void poll() {
-        if (isFirstPoll) { // give the reader one interval for the reports that are queued in the FIFO
+        if (isFirstPoll) { // skip one poll, so that the reader thread can empty the FIFO first
             isFirstPoll = false;
             return;
         }

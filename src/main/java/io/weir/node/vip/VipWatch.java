@@ -153,7 +153,7 @@ public final class VipWatch implements AutoCloseable {
                 String instance = words.group(2);
                 forgetOthersIfRestarted(instance, reported.get());
                 change = update(instance, reported.get());
-                isValid = roles.containsKey(instance); // false beyond MAX_INSTANCES
+                isValid = roles.containsKey(instance); // false if the MAX_INSTANCES limit was reached
             }
             if (!isValid) {
                 logFirstBadLine(line);
@@ -165,7 +165,10 @@ public final class VipWatch implements AutoCloseable {
         }
     }
 
-    /** keepalived may restart with fewer VRRP instances. It then reports each instance that still exists. */
+    /**
+     * Forgets all other VRRP instances when keepalived restarts, because they may no longer be configured. keepalived
+     * reports the existing instances again.
+     */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
             VipRole known = roles.get(instance);
