@@ -261,7 +261,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
             programs(name).forEach(program -> object.program(program).autoload(wanted.contains(program)));
             object.load();
             return object;
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException | Error failed) {
             object.close();
             throw failed;
         }

@@ -156,7 +156,9 @@ public final class Engine implements AutoCloseable {
     /** Stops the loop and refuses queued commands. The data path keeps forwarding. */
     @Override
     public void close() {
-        closed = true;
+        synchronized (this) { // so that start() cannot start the thread after the join below
+            closed = true;
+        }
         publisher.wake();
         mailbox.close();
         if (thread != Thread.currentThread()) {

@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +72,11 @@ final class GroupNumbers {
     }
 
     int of(GroupKind kind) {
-        return Objects.requireNonNull(numbers.get(kind), "a group has no number");
+        Integer number = numbers.get(kind);
+        if (number == null) {
+            throw new IllegalStateException("a group without a number: " + kind);
+        }
+        return number;
     }
 
     /** Records that a listener or route has left group {@code number}. {@code to} is its new group, if any. */

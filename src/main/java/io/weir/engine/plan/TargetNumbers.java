@@ -10,7 +10,6 @@ import io.weir.model.Endpoint;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.Objects;
 import java.util.Set;
 
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
@@ -96,7 +95,11 @@ final class TargetNumbers {
     }
 
     TargetId id(Endpoint endpoint) {
-        return Objects.requireNonNull(targets.get(endpoint), "a target has no index");
+        TargetId id = targets.get(endpoint);
+        if (id == null) {
+            throw new IllegalStateException("target " + endpoint + " has no index");
+        }
+        return id;
     }
 
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {

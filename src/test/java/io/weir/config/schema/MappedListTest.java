@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class WrittenListTest {
+class MappedListTest {
 
     private static final Kind<List<Integer>> PORTS = Kind.vectorOf(Kind.PORT, "");
 
