@@ -17,9 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * The maximum number of group members to try as a replacement for a target on the client's own host. Members are tried
- * only after the search of the Maglev table has failed. The limit matters only if 16 or more targets run on the
- * client's host.
+ * If the Maglev table yields no usable target, try up to this many members of the target group. A target is unusable if
+ * it runs on the client's own host.
  */
 #define OTHER_MEMBERS 16
 

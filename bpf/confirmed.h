@@ -146,9 +146,9 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 /*
  * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow.
  *
- * Otherwise the SYN may be forged, so it must not end the flow or change its target. Either the SYN is forwarded to the
- * same target, or it opens a second, half-open flow; syn_opens_second_flow() decides. The second flow replaces the old
- * one only after its handshake; see yield_to_newer_flow().
+ * A flow that is still open is kept, because the SYN may be forged. syn_opens_second_flow() then decides whether to
+ * forward the SYN to the same target or to open a second flow. A second flow replaces the old one only after its
+ * handshake; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -220,12 +220,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether to deliver a packet to the backend server on this host, ignoring its direct server return flow.
+ * Whether a direct server return packet must go straight to the server on this host, although it matches a flow.
  *
- * This is needed after the VIP has moved from this host to a peer. The peer now balances the packets, and sends some to
- * this host's server. They still match this host's old flows, but must not be balanced a second time.
+ * This happens after the VIP has moved to a peer. The peer has already balanced the packet, and this host's flow is
+ * stale.
  *
- * A SYN ends the old flow. Other packets do not refresh it, so it becomes idle and the peer can take it over.
+ * A SYN ends the stale flow. Other packets leave it idle, so that the peer can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {

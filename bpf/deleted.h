@@ -27,8 +27,8 @@
 #include "output/next_hop.h"
 
 /*
- * For this many seconds, a deleted flow still matches packets from its target. That gives the target time to answer the
- * last keepalive probe. The time is limited because the client may reuse its port to connect to the target directly.
+ * How long a deleted flow still matches its target's packets, such as the answer to the last keepalive probe. Later
+ * packets may belong to a direct connection from the same client port.
  */
 #define DELETED_REPLY_SECONDS 20
 
@@ -80,8 +80,8 @@ __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a deleted flow's source port has been given to another connection. The deleted flow's RSTs must then be
- * dropped, or they could reset that connection.
+ * Whether another connection now uses a deleted flow's source port. If so, the deleted flow's RSTs must be dropped,
+ * because they could reset the new connection.
  */
 __noinline bool is_source_port_reused(struct flow *flow)
 {

@@ -116,9 +116,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a packet must skip load balancing instead of opening a new flow. This can happen with direct server return,
- * if this host is also one of the VIP's servers; see is_for_own_server_inline(). "service" is the packet's
- * listener, or NULL.
+ * Whether a packet skips load balancing because it is for a DSR backend on this host; see is_for_own_server_inline().
+ * The listener ("service") may be NULL.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

@@ -16,10 +16,10 @@
 #include "fast_syn.h"
 
 /*
- * How many times per second a :per-datagram flow takes the slow path to refresh its record. Weir needs the record to
- * translate replies, and keeps one for each pair of client socket and target.
+ * How many times per second the slow path refreshes the record of a :per-datagram flow. Each pair of client socket and
+ * target needs such a record, to translate replies.
  *
- * The slow path also ends any flow that the client opened before :per-datagram was enabled.
+ * A refresh also ends the client's old flow, if one is left from before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 
@@ -79,8 +79,8 @@ static __always_inline void entry_from_datagram(struct flow_entry *entry, const 
 }
 
 /*
- * Hashes the client and the target to a position in the flow table, and stores the position in "entry". Call this
- * early, so that the bucket can be prefetched while the caller fills in the rest of "entry".
+ * Computes entry->home, the flow's position in the table, from the client and the target. Call this early, so that the
+ * bucket can be prefetched while the caller fills in the other fields.
  */
 static __always_inline void locate_datagram_record(struct flow_entry *entry, const struct packet *packet,
 						   const struct target *target, const struct settings *settings)

@@ -28,8 +28,7 @@ enum fast_result {
 /*
  * Whether an up-to-date next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
  *
- * For UDP, this function also returns false once a second. That sends a client's packet to the slow path, which checks
- * that the target is still usable.
+ * For a UDP client's packets, this returns false once per second, so that the slow path can recheck the target.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -44,7 +43,7 @@ static __always_inline bool has_cached_hop(union hop_words *to_client, const str
 	return target_hop_is_fresh(counters, settings, now);
 }
 
-/* Whether a multi-buffer packet is as long as its IP header says, and the outgoing interface can send it. */
+/* Whether a multi-buffer packet is complete, and the outgoing interface supports such packets. */
 __noinline bool can_send_multi_buffer(hook_context *context, __u32 bytes, __u32 interface)
 {
 	return ETH_HLEN + bytes <= hook_length(context) && interface_has(interface, LINK_SCATTERED);
@@ -185,11 +184,11 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Checks that a flow record was not reused while the fast path read it without a lock.
+ * Checks that a flow record was not reused during the fast path's lock-free read.
  *
- * "digest" must depend on every field that was read; see flow_is_unchanged(). This function reloads the target, mode
- * and tunnel fields, and adds them to the digest. Reloading is safe, because a CPU never reorders two loads from the
- * same address.
+ * The digest orders the loads, so it must depend on every field that was read; see flow_is_unchanged(). This function
+ * adds the target, mode and tunnel fields by reading them again. That is safe, because a CPU never reorders two loads
+ * from one address.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {

@@ -49,8 +49,8 @@ static __always_inline bool is_unchanged(const struct unlocked_read *read)
 }
 
 /*
- * Returns true if this is certainly the only flow record with its client address and port. The record must be in its
- * home bucket, which is the bucket that the client's address and port hash to.
+ * Returns true only if no other flow record has the same client address and port. Precondition: the record is in the
+ * bucket that this address and port hash to.
  */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {
@@ -180,7 +180,7 @@ static __always_inline __u64 word_after_handshake(__u64 word)
 	return flow_next(flow_next(word, ON_SYN_ACK, 0), ON_CONFIRM, 0);
 }
 
-/* Whether a client's packet completes the flow's handshake, and XDP can send it. "family" must be a constant. */
+/* Whether this packet is the handshake's final ACK and can be forwarded in XDP. "family" must be a constant. */
 static __always_inline bool is_final_ack(const struct unlocked_read *read, hook_context *context, enum family family,
 					 const struct hop *hop, const struct settings *settings)
 {
@@ -223,11 +223,11 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	flow_reset_for_confirm(read.flow, now);
 	record_set_state(read.bucket, way_of(id), word);
 	bpf_spin_unlock(&read.bucket->lock);
-	/* The flow is no longer half-open. The slow path does this decrement in record_store(). */
+	/* Decrement the count of half-open flows, as record_store() does in the slow path. */
 	__sync_fetch_and_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
-	/* Create the flow's element in the map "totals". totals_flush() does that as a side effect. */
+	/* Call totals_flush() only to create the flow's entry in the map "totals". */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;

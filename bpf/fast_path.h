@@ -28,7 +28,7 @@ static __always_inline bool has_partial_checksum(const struct packet *packet, co
 {
 	const __u16 *check = frame + packet->transport + offsetof(struct tcphdr, check);
 	const __u16 *udp_check = frame + packet->transport + offsetof(struct udphdr, check);
-	/* In one's complement arithmetic, a shift by 8 bits has the same effect as the swap to network byte order. */
+	/* Sum the pseudo header. In one's complement arithmetic, << 8 is equivalent to htons(). */
 	__u64 sum = (__u64)(packet->key.protocol + packet->bytes - ip_header_length(packet->family)) << 8;
 
 #pragma unroll

@@ -12,7 +12,7 @@
 #include "select/members.h"
 #include "unconfirmed.h"
 
-/* Builds the packet's lookup key in scratch->entry, and returns the id of the packet's confirmed flow, or NO_FLOW. */
+/* Returns the id of the packet's confirmed flow; NO_FLOW if there is none. Leaves the lookup key in scratch->entry. */
 __noinline int confirmed_lookup(struct scratch *scratch, enum direction direction)
 {
 	const struct flow_bucket *bucket;
@@ -54,10 +54,7 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/*
- * Returns the next step of balance() for a packet that has no confirmed flow, either because none was found or because
- * the flow has just been ended.
- */
+/* Returns the next pipeline step if the packet's confirmed flow was not found or has just ended. */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;

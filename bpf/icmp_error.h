@@ -61,8 +61,8 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
  * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. Later route lookups then return the new MTU,
  * and Weir reports it to clients.
  *
- * The kernel has no socket or tunnel device for the packet that the error quotes, so it would ignore the error. It does
- * accept errors that quote an ICMP echo reply, so this function rewrites the quoted packet to look like one.
+ * The kernel would ignore an error about a tunnel packet, because it has no matching socket or device. But it accepts
+ * errors about ICMP echo replies. So this function disguises the quoted packet as an echo reply.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {

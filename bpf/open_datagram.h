@@ -20,8 +20,8 @@
 #include "output/obstacle.h"
 
 /*
- * Whether the flow records "stored" and "fresh" translate packets in the same way. "stored" can be outdated after a
- * reload, or after this host's address has changed.
+ * Whether the stored flow record translates packets in the same way as a fresh record. A reload or a change of this
+ * host's address can make them differ.
  *
  * NAT source addresses are compared with source_word(), because flow.source can encode one address in two ways; see
  * is_own_vip().
@@ -67,8 +67,8 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
 	/*
-	 * Remove the old record. remove_duplicate() expects the old record's client and state, packed by flow_word().
-	 * The new record has the same client and state, so take them from there.
+	 * Remove the old record. The second argument must be that record's flow_word(). The new record has the same
+	 * flow_word(), because client and state are equal.
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
@@ -102,8 +102,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * Skip the rate limits and the flow record if Weir must fragment this datagram (see output/fragmentation.h).
-	 * Both are handled later, when the fragments pass through this function.
+	 * Return early if Weir must fragment this datagram (see output/fragmentation.h). This function will run again
+	 * for the fragments, and then apply the rate limits and create the flow record.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

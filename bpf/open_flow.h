@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Creates a half-open flow for the listener in scratch->service. These functions are steps of the packet pipeline,
- * balance(). The Maglev table selects the flow's target. If the selected target cannot serve this client address and
- * port, another target is chosen.
+ * The steps of balance() that create a half-open flow for the listener in scratch->service. The Maglev table selects
+ * the target. If that target cannot serve this client address and port, another is chosen.
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -181,10 +180,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
- * The same client address and port may already have a confirmed flow to the same target through another VIP. The
- * target's replies would then match both flows, and the older flow would get them. This function does not look for such
- * a conflict on a flow's first packet, to save one lookup per SYN during a flood. The conflict is detected later, on a
- * retransmission or when the flow is confirmed.
+ * The new flow may conflict with a confirmed flow that differs only in its VIP. That older flow would then get the
+ * target's replies. To save a lookup per SYN in a flood, the first packet skips the conflict check. The check runs on a
+ * retransmission, or when the flow is confirmed.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -253,8 +251,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * This is a retry. Since the flow's first SYN, another connection from the same client may have stored
-		 * a different target in the session persistence table. Try the stored target first.
+		 * On a retry, first try the client's target from the session persistence table. Another connection may
+		 * have changed that entry since this flow's first SYN.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -276,8 +274,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Stops retrying a refused SYN, because no other target is left to try. During retries, Weir hides the target's RSTs
- * from the client. After this call, the next RST reaches the client.
+ * Ends the retries of a refused SYN when no other target is left. The target's next RST is then forwarded to the
+ * client, instead of being hidden.
  *
  * Does nothing if the target has not refused the SYN.
  */

@@ -145,10 +145,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Stores "reason" in the trace if that reason's packet counter has changed since the last call.
+ * Stores a reason code in the trace if the code's packet counter has changed since the last call.
  *
- * The tracer calls this function for every reason code, before and after a packet is handled. The counter that has
- * changed shows what happened to the packet. This indirect method adds no cost for untraced packets.
+ * The tracer calls this function for every reason code, before and after a packet is handled. The changed counter shows
+ * what happened to the packet. This indirect method adds no cost for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {
@@ -162,7 +162,7 @@ __noinline bool trace_sample_reason(__u32 reason)
 	if (*before == (__u32)*counter)
 		return false;
 	*before = *counter;
-	if (!is_drop(tracing->trace.reason)) /* a reason for a drop takes precedence over other reasons */
+	if (!is_drop(tracing->trace.reason)) /* never overwrite the reason for a drop */
 		tracing->trace.reason = reason;
 	return true;
 }

@@ -114,11 +114,12 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether this ARP or neighbour discovery request is the sender's first attempt to resolve key->address since another
- * VRRP master announced the address. Returns false if there was no recent announcement.
+ * Whether this ARP or NDP request is the sender's first since another VRRP master announced key->address. Returns false
+ * if there was no recent announcement.
  *
- * Requests within half a second count as one attempt, because a real retry takes about a second (RFC 4861 section 10,
- * RFC 1122 section 2.3.2.1). For example, Linux can send two solicitations at once for an IPv6 gateway (see rt6_probe).
+ * Duplicates within half a second also count as the first request, because a real retry takes about a second (RFC 4861
+ * section 10, RFC 1122 section 2.3.2.1). For example, Linux can send two solicitations at once for an IPv6 gateway (see
+ * rt6_probe).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)

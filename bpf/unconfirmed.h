@@ -61,8 +61,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether this packet may be a target's reply whose flow has not been copied to the new flow table yet, during an
- * upgrade. Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
+ * An upgrade copies the flows to a new table. Returns whether this packet may be a reply for a flow that is not copied
+ * yet. The kernel has no socket for such a reply, so it would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -101,11 +101,9 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Decides between a half-open flow and the replica of a peer's flow, if a client's packet matches both. Returns true
- * for the half-open flow.
+ * Whether a half-open flow takes priority over a peer's replicated flow, when a client's packet matches both.
  *
- * Returns false if this node created the half-open flow without seeing a SYN. The target of such a flow is only a
- * guess, whereas the replica has the real target.
+ * A half-open flow that began without a SYN loses. Its target is only a guess, whereas the replica has the real target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -132,10 +130,7 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	    (record_peek(&scratch->entry, DIRECTION_FORWARD, HALF_OPEN) &&
 	     belongs_to_half_open_flow(context, packet, &scratch->entry.flow)))
 		return STEP_OPEN_FLOW;
-	/*
-	 * The replica's target may not be configured on this node. A TCP flow cannot continue then, but a UDP flow can
-	 * get another target.
-	 */
+	/* If the replica's target is not configured on this node, refuse a TCP packet. For UDP, choose a new target. */
 	if (!shadow_resolve_target(shadow))
 		return is_udp(packet) ? STEP_OPEN_FLOW : refuse(scratch, REASON_NO_TARGET);
 	if (is_udp(packet) && !may_serve(packet, shadow->flow.target, SERVES_DATAGRAMS))
@@ -162,8 +157,8 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 /*
  * Finds the listener for a client's packet, and then looks for a matching replica or half-open flow.
  *
- * The half-open lookup is skipped for a SYN or UDP datagram that has a listener. Such a packet tries to insert a new
- * flow, and record_insert() detects an existing flow at that point.
+ * SYNs and UDP datagrams to a listener skip the half-open lookup. They go on to record_insert(), which detects an
+ * existing flow anyway.
  */
 __noinline enum step find_unconfirmed_request(hook_context *context, struct scratch *scratch)
 {
@@ -282,9 +277,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. Otherwise the client could complete a
-	 * second handshake through this flow. A flow sends the header only once, so the second connection would have no
-	 * PROXY header.
+	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A second handshake would open a connection
+	 * without that header.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
@@ -321,7 +315,7 @@ __noinline int close_unconfirmed(hook_context *context, struct scratch *scratch,
 	return 0;
 }
 
-/* Confirms the flow in scratch->entry. If the packet is a FIN or an RST, the flow's state reflects that too. */
+/* Marks the flow in scratch->entry as established, and then applies the packet's FIN or RST, if any. */
 static __always_inline enum step confirm_flow(hook_context *context, struct scratch *scratch)
 {
 	struct flow_entry *entry = &scratch->entry;

@@ -27,9 +27,10 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. Flows with an unverified address expire first when the table fills up.
- * The address of a UDP flow is never verified. With direct server return (DSR), Weir cannot verify a TCP client's
- * address either, but trusts the address once the connection has been active for LASTING_SECONDS.
+ * Whether a flow's client address may be forged. Such flows expire first when the table fills up.
+ *
+ * This is always true for UDP. For TCP with direct server return, it is true until the connection has been active for
+ * LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -57,8 +58,8 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether NAT and full NAT TCP flows fill at least three quarters of the table (the high watermark). If so, Weir
- * expires a flow early after a client's RST, even though the RST may be forged.
+ * Whether TCP flows fill at least three quarters of the table (the high watermark). If so, Weir expires a flow early
+ * after a client's RST, even though the RST may be forged.
  *
  * UDP and direct server return flows (expiry->datagrams) are not counted. An attacker could forge such flows to reach
  * the watermark, and then end real connections with forged RSTs.
@@ -86,15 +87,15 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* no limit here: with :on-idle :reset, flow_examine() aborts the idle connection */
+		return ~0u; /* never expires: flow_examine() resets the idle connection instead (:on-idle :reset) */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * In direct server return (DSR), Weir sees only the client's FIN, so it keeps a closing flow for the full idle
-	 * timeout.
+	 * In direct server return (DSR), Weir never sees the target's FIN. So a flow normally keeps its full idle
+	 * timeout after the client's FIN.
 	 *
-	 * Use the short closing timeout instead if UDP and DSR flows (expiry->datagrams) fill a quarter of the table.
-	 * high_watermark / 3 equals that quarter.
+	 * To free space, use the short closing timeout once UDP and DSR flows (expiry->datagrams) fill a quarter of the
+	 * table (high_watermark / 3).
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -149,8 +150,8 @@ __noinline bool load_if_failed(__u32 id)
 }
 
 /*
- * Frees a half-open flow that has timed out. If the handshake was incomplete and flow->answered is 0, also counts a
- * timeout for the target. For direct server return, flow->answered is never 0, so no timeout is counted.
+ * Frees a half-open flow that has timed out. An incomplete handshake also counts as a timeout of the target, unless a
+ * bit in flow->answered is set. DSR flows always have such a bit.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -202,20 +203,19 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the timestamp flow->seen after the state ("word"); track_close() writes them in the opposite order.
-	 * Otherwise a flow that has just closed could appear with an old timestamp, and expire too early.
+	 * Read flow->seen after the flow's state, because track_close() writes it before the state. A flow that has
+	 * just closed could otherwise show an old timestamp and expire too early.
 	 *
-	 * Read the timestamp only once. record_free() later compares it with flow->seen, and keeps the flow if a packet
-	 * has arrived in between.
+	 * Read it only once: record_free() compares this value with flow->seen, and keeps the flow if a packet has
+	 * arrived since.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Expire the half-open flow if it has timed out. Direct server return (DSR) needs a separate test for
-		 * the SYN timeout. has_timed_out() always applies the long idle timeout to DSR flows, because Weir
-		 * cannot see the target's answers.
+		 * Expire the half-open flow if it has timed out. With direct server return (DSR), Weir sees no replies,
+		 * so has_timed_out() uses the long idle timeout. The second condition adds the SYN timeout for DSR.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -273,8 +273,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Requests a TCP keepalive probe for at most one flow of a hash bucket, even if more probes are due. This spreads the
- * probes for a full flow table over several scans. See flow_probe() for "mark".
+ * Requests at most one due TCP keepalive probe per hash bucket, to spread the probes over several scans. If the flag
+ * "mark" is set, also restarts probing for idle flows.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {

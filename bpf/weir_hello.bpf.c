@@ -50,8 +50,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Whether a flow that a lookup has just missed may exist after all. Another CPU may be changing it from half open to
- * confirmed, or an upgrade may be copying it from the old maps.
+ * Whether the packet's flow may exist even though the lookup failed. A lookup can fail while another CPU is confirming
+ * the flow, or while an upgrade is copying flows from the old maps.
  */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
@@ -223,8 +223,8 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 }
 
 /*
- * Reports a client that SNI routing refused before a flow was created for it. scratch->entry still holds the client's
- * addresses and ports, because no step that could overwrite them runs after a refusal.
+ * Reports a client that SNI routing refused before creating a flow. The client's addresses and ports come from
+ * scratch->entry, which stays intact after a refusal.
  */
 static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {
@@ -263,8 +263,8 @@ int weir_hello(struct __sk_buff *context)
 }
 
 /*
- * Runs the timers of SNI routing. A BPF timer cannot send packets, so a packet that circulates through a veth pair
- * triggers this program instead. See sni/tick.h.
+ * Runs the timers of SNI routing. The trigger is a packet that loops through a veth pair; see sni/tick.h. A BPF timer
+ * would not work, because it cannot send packets.
  */
 SEC("tc")
 int weir_tick(struct __sk_buff *context)

@@ -99,8 +99,8 @@ __noinline bool order_run(__u32 index)
 		return true;
 	}
 	/*
-	 * An optimization for ORDER_PUT, which stores a peer's flow. That flow is usually not in the table yet. One
-	 * scan of the bucket's tags (short hashes) can prove this, so that later lookups return at once.
+	 * ORDER_PUT stores a peer's flow, which is usually new. Scan the bucket's tags (short hashes) once: if none
+	 * matches, the later lookups can skip their search.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);

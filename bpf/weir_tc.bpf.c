@@ -214,7 +214,7 @@ int weir_ingress(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
 
-	/* Packets that send_to_loopback() has sent to the loopback interface are already translated. */
+	/* Skip packets from send_to_loopback(), because they are already translated. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
 	if (is_being_split(context) && !cut_next_fragment(context))

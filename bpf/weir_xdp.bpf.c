@@ -49,7 +49,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 
 	if (unlikely(!settings))
 		return XDP_PASS;
-	/* Special interfaces (such as bond members) and tracing are both rare, so one branch skips both checks. */
+	/* Test for two rare cases with a single branch: special interfaces (such as bond members), and tracing. */
 	if (unlikely(settings->special_interfaces | settings->trace_until)) {
 		const void *frame = packet_at(context, 0, ETH_HLEN);
 
@@ -63,7 +63,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		return XDP_PASS;
 	if (unlikely(verdict < 0))
 		verdict = slow_path(context, verdict);
-	/* After XDP_PASS, the TC program traces the packet. */
+	/* Skip the trace for XDP_PASS: the TC program traces those packets. */
 	if (unlikely(settings->trace_until) && verdict != XDP_PASS)
 		trace_end(context, scratch_find(), verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;

@@ -50,13 +50,13 @@ struct failure {
 	struct flow_ends ends;
 	__u64 time; /* in nanoseconds of the monotonic clock */
 	__u32 kind;
-	__u32 reason; /* an enum reason that gives more detail than "kind", or REASON_NONE */
+	__u32 reason; /* an enum reason with details of the failure, or REASON_NONE */
 };
 WEIR_ASSERT_SIZE(struct failure, 80);
 
 /*
- * A timestamp for a connection, which is identified by its hash. It records that the connection's failure was counted,
- * so that retransmissions are not counted again.
+ * Records when a connection's failure was counted, so that retransmissions are not counted again. A hash identifies the
+ * connection.
  *
  * flow/late_replica.h uses the same struct to record when an unknown connection was first seen.
  */
@@ -77,11 +77,9 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Identifies a rate limit for reports. Packet traces have one limit, and each enum failure_kind has its own. So a flood
- * of one kind of report does not suppress the others.
- *
- * The number is an index in the maps "budgets" and "omitted". Numbers below FAILURE_KINDS are values of enum
- * failure_kind.
+ * An index in the maps "budgets" and "omitted", which rate-limit reports. The values of enum failure_kind come first,
+ * followed by an index for packet traces. With separate limits, a flood of one kind of report cannot suppress the
+ * others.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -119,7 +117,7 @@ struct trace {
 	struct flow_ends ends;
 	__u64 time;
 	__u32 interface;
-	__u32 length_in; /* the length of the whole frame; the field "in" holds only its first bytes */
+	__u32 length_in; /* the original length of the incoming frame; in[] may be truncated */
 	__u32 length_out;
 	__u8 hook;	 /* enum trace_hook */
 	__u8 verdict;	 /* enum trace_verdict */

@@ -80,8 +80,8 @@ struct {
  * The input and output of "weir explain". User space writes the question, and the BPF program weir_explain writes the
  * answer.
  *
- * weir_explain also has its own scratch map, explain_scratch. A packet could interrupt the program and overwrite the
- * usual per-CPU scratch map.
+ * The program works in the map explain_scratch below, because packet processing could interrupt it and overwrite the
+ * per-CPU scratch map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

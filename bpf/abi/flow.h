@@ -227,8 +227,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * Set if the client already has a connection that bypasses the VIP, from the same source port to the same target (see
- * flow/direct.h). The two connections would collide, so Weir sends the retransmitted SYN to another target.
+ * Set if this flow collides with a direct connection from the same client port to the same target. A direct connection
+ * bypasses the VIP; see flow/direct.h. Weir sends the retransmitted SYN to another target.
  */
 #define ANSWERED_DIRECT 2
 /*

@@ -137,7 +137,7 @@ struct hello {
 	__u32 proxy;
 	__u32 first;   /* the sequence number of the client's first byte */
 	__u32 cookie;
-	__u32 timeout; /* how long the client may send nothing, in jiffies */
+	__u32 timeout; /* the client's idle timeout, in jiffies */
 	__u32 since;   /* when the connection entered its current stage (enum stage) */
 	__u32 due;     /* when the connection's timer expires */
 	__u32 woken;   /* when sni/tick.h last tried to run this connection's timeout handler */
@@ -146,7 +146,7 @@ struct hello {
 	__u16 replay_mss;
 	__u16 owed;	       /* the number of buffered bytes that Weir has acknowledged to the client */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
-	__u16 earlier_target;  /* if the client reuses its port: the old flow's target index plus 1; else 0 */
+	__u16 earlier_target;  /* 1 + the target index of the previous flow from this client port; 0: none */
 	__u8 way;
 	__u8 stage;
 	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
@@ -187,7 +187,7 @@ struct target_options {
 	 * clients. So a target's MSS is recorded only if it is smaller than the client's MSS.
 	 */
 	__u32 mss;
-	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
+	__u32 mss_seen;	   /* when a target last announced this MSS */
 	__u32 mss_lowered; /* when the field "mss" was last lowered */
 	__u32 declines_sack;
 	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */

@@ -52,10 +52,10 @@ struct retiring_link {
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A wildcard interface index for the map "local_macs". That map lists the destination MACs that each interface accepts,
- * including VRRP virtual MACs. A key is the MAC followed by the low 16 bits of the interface index.
+ * The interface index that means "any interface" in the map "local_macs".
  *
- * Each MAC is also stored under this wildcard, for lookups that ignore the interface.
+ * That map lists this host's MACs, including VRRP virtual MACs. A key is a MAC followed by the low 16 bits of an
+ * interface index. Each MAC is stored with its real index, and again with ANY_INTERFACE.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -242,7 +242,7 @@ struct event {
 	__u32 duration; /* jiffies from when the flow was established to its last packet */
 	/* Jiffies from the flow's last packet to this event. The value is large if the flow has timed out. */
 	__u32 idle;
-	__u32 handshake; /* EVENT_OPENED: microseconds from the SYN to the SYN-ACK, or 0 if unknown; 0 for other events */
+	__u32 handshake; /* microseconds from SYN to SYN-ACK, or 0 if unknown; set only in EVENT_OPENED */
 	__u8 type;	 /* enum event_type */
 	__u8 protocol;
 	__u8 family;
@@ -278,8 +278,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The number of buckets in which the timer must still schedule keepalive probes. The command ORDER_PROBE_ALL
-	 * starts this work.
+	 * The command ORDER_PROBE_ALL makes the timer schedule keepalive probes in every bucket. This field counts the
+	 * buckets that are left.
 	 */
 	__s64 unmarked;
 };

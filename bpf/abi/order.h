@@ -48,8 +48,8 @@ enum order_result {
 	ORDER_ABSENT = 0,  /* the flow was not found, or it belongs to a different node than expected */
 	ORDER_DONE = 1,
 	/*
-	 * This node already has its own flow for the connection, and has kept it. For ORDER_CLAIM, this result also
-	 * means that the redundant replica was removed.
+	 * The node already owns a flow for this connection, and keeps that flow. If the command was ORDER_CLAIM, the
+	 * redundant replica has been removed.
 	 */
 	ORDER_KEPT = 2,
 	ORDER_REFUSED = 3, /* the flow table is full; a refused ORDER_CLAIM keeps the replica */

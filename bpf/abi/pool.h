@@ -19,8 +19,8 @@ struct load {
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
 	/*
-	 * The number of incomplete handshakes, in two one-second intervals. pending[0] counts the handshakes that began
-	 * in the latest interval (the field "second"). pending[1] counts those of the interval before.
+	 * The number of incomplete handshakes. pending[0] counts those that began in the same second as the last SYN,
+	 * and pending[1] those from the second before.
 	 */
 	__s32 pending[2];
 	__u32 pad[11];

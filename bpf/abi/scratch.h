@@ -51,8 +51,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * A bit mask of enum flow_state: the states that flows from this client address and port may be in. A lookup
-	 * for any other state fails at once, without searching the table.
+	 * A bit mask of enum flow_state that speeds up lookups. If a state's bit is clear, no flow from this client
+	 * address and port is in that state, so the table need not be searched.
 	 */
 	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
@@ -109,7 +109,7 @@ struct choice {
 	__u32 group;
 	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* A hash of the client, used to cache its target for session persistence (map "first_choices"); 0 if unused. */
+	/* The client's hash for the session persistence cache (the map first_choices); 0 if unused. */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);

@@ -48,7 +48,7 @@ enum service_flag {
 	SERVICE_SAME_PORT = 8,	/* multi-port listener: if a target has no port, keep the packet's destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
-	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject; reset the connection if its ClientHello is unreadable */
+	SERVICE_REJECT_UNNAMED = 64, /* reset the connection if its ClientHello is unreadable (:when-no-name :reject) */
 	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
 	SERVICE_HAIRPIN = 256,	/* apply source NAT to clients in the target's subnet (:hairpin) */
 	SERVICE_PROXY_V1 = 512, /* send a PROXY protocol v1 header to the target; TCP only */

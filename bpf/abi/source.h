@@ -39,9 +39,8 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Records that a client has proved its address by answering a SYN challenge; see flow/syn_challenge.h. The
-	 * value is a hash of the address plus a timestamp. It is stored in this struct only because the struct had
-	 * spare room.
+	 * Remembers a client that passed a SYN challenge (flow/syn_challenge.h). Holds a timestamp and a hash of the
+	 * client's address. This field is here only because the struct had spare room.
 	 */
 	__u32 proof;
 };
@@ -73,7 +72,7 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	/* The longest-idle port that belongs to a half-open flow. */
+	/* The port of the half-open flow that has been idle the longest. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */

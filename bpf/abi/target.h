@@ -134,8 +134,8 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * The traffic and handshake counters for this pair of proxy and target. They are used only for a target's third
-	 * and later proxies. The first two proxies have faster counters in struct target_counters.
+	 * Traffic and handshake counters. If several proxies share a target, the first two use the faster counters in
+	 * struct target_counters. All other proxies use these two fields.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

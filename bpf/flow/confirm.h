@@ -54,8 +54,8 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * Counts the flows from this client address and port that cannot be evicted, to enforce UDP_FLOWS_OF_PORT. The
-	 * count is approximate, because flows are matched only by hash.
+	 * The number of unevictable flows from this client address and port; the limit is UDP_FLOWS_OF_PORT. The number
+	 * is approximate, because flows are matched only by hash.
 	 */
 	__u32 unevictable;
 	/*
@@ -175,15 +175,15 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	const struct expiry *expiry = expiry_find();
 
 	/*
-	 * Flows whose client address can be forged (UDP and DSR) have a separate limit. A replica of a peer's flow is
-	 * exempt from that limit, because the peer has already confirmed the flow.
+	 * UDP and DSR flows have an extra limit, because their client addresses can be forged. Replicas (FLOW_SHADOWED)
+	 * are exempt from the extra limit, because a peer has already accepted them.
 	 */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * Skip the search for conflicts if this is the only flow from its client address and port. entry_scan_tags()
-	 * signals that case by setting entry->states to HALF_OPEN.
+	 * Here, entry->states == HALF_OPEN means that entry_scan_tags() found no other flow from this client address
+	 * and port. So there can be no conflict.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -201,11 +201,11 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A flow taken over from a peer gets keepalive probes. A new TCP flow gets the end of its handshake as its
-	 * start time.
+	 * If the flow was taken over from a peer, start keepalive probes. Otherwise reset the start time of a TCP flow
+	 * to now, the end of its handshake.
 	 *
-	 * A UDP flow keeps its original start time. Session persistence follows a client's newest flow, so an old flow
-	 * must not look newer than it is.
+	 * Do not reset the start time of a UDP flow. Session persistence follows a client's newest flow, so an old flow
+	 * must not look new.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -216,8 +216,8 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 }
 
 /*
- * Counts and reports a flow that has just become established. The state and flags are taken from "word", because "flow"
- * may be a copy from before the change.
+ * Counts and reports a newly established flow. The argument "word" holds the current state and flags; those in *flow
+ * may be outdated.
  */
 static __always_inline void account_confirmed(const struct flow *flow, __u32 id, __u64 word, bool was_shadow,
 					      __u32 handshake_us, const struct settings *settings)
@@ -234,8 +234,8 @@ static __always_inline void account_confirmed(const struct flow *flow, __u32 id,
 }
 
 /*
- * Confirms the entry's flow, that is, marks it as established in the flow table. "word" holds the record's new first 8
- * bytes, with the state and flags. Sets entry->id to the id of the flow's record.
+ * Marks the entry's flow as established in the flow table, and sets entry->id to the record's id. The parameter "word"
+ * replaces the record's first 8 bytes, which include the state and flags.
  */
 static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
 							const struct settings *settings)
@@ -291,8 +291,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
 	/*
-	 * Create the flow's element in the map "totals" now; totals_flush() does that as a side effect. A lack of
-	 * memory is then reported at once, as REASON_NO_MEMORY.
+	 * Call totals_flush() only to allocate the flow's traffic counters. An allocation failure is then reported at
+	 * once, as REASON_NO_MEMORY.
 	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);

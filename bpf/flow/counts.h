@@ -31,9 +31,8 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 }
 
 /*
- * Updates the connection counts of a flow's target, both per proxy and in total. The counters are per CPU, but the
- * additions must still be atomic. User space can invoke this function through a BPF program, and a packet on the same
- * CPU can interrupt that program.
+ * Updates the connection counts of a flow's target, per proxy and in total. Even these per-CPU counters need atomic
+ * additions, because a packet can interrupt a BPF program that user space has started.
  */
 static __always_inline void count_connections_inline(const struct flow *flow, __u64 opened, __s64 active, __s64 open,
 						     __s64 ports)
@@ -73,7 +72,7 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* Gives one of a target's slots for per-proxy counters to this proxy. Returns false if the slot is not free. */
+/* Reserves a target's counter slot for this proxy. Returns false if the slot is taken. */
 static __always_inline bool claim_slot(struct target_counters *counters, int slot, __u32 proxy)
 {
 	if (!counters || counters->proxies[slot])
@@ -83,8 +82,8 @@ static __always_inline bool claim_slot(struct target_counters *counters, int slo
 }
 
 /*
- * The slow path of count_traffic(), for a proxy that has no slot in struct target_counters. Counts the packet in a free
- * slot, which the proxy then keeps. If no slot is free, counts it in the hash map "connections".
+ * The slow path of count_traffic(), used if the proxy has no slot in struct target_counters yet. Claims a free slot and
+ * counts the packet there. Without a free slot, uses the hash map "connections".
  */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {

@@ -99,8 +99,8 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is addressed to a socket on this host. The map "direct_connections" cannot answer this: it
- * is filled at ingress, so it lacks the connections that this host opens itself. A socket lookup is used instead.
+ * Whether a target's packet is addressed to a socket on this host. This needs a socket lookup, because the map
+ * "direct_connections" is filled at ingress and so misses locally opened connections.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
@@ -155,8 +155,8 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 	if (!tcp)
 		return false;
 	/*
-	 * Treat a non-SYN packet with data as part of a connection that bypasses the VIP. It cannot belong to the
-	 * load-balanced flow, because that flow is still waiting for its SYN-ACK.
+	 * The load-balanced flow is still waiting for its SYN-ACK. So data without a SYN must belong to another
+	 * connection, which bypasses the VIP.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
@@ -164,10 +164,10 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a target's packet belongs to a connection that bypasses the VIP, although it matches a deleted flow.
+ * For a target's packet that matches a deleted flow: whether it really belongs to a direct connection, which bypasses
+ * the VIP.
  *
- * Unlike is_direct_reply(), this function ignores whether the packet carries data, because the target may still be
- * sending data on the deleted flow.
+ * Unlike in is_direct_reply(), a payload proves nothing here. The target may still be sending data on the deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -25,7 +25,7 @@
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
 
-/* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */
+/* Marks a record in the bucket as the most recently used. The caller must hold the bucket's lock. */
 static __always_inline void lru_touch(struct flow_bucket *bucket, __u64 way, __u8 state)
 {
 	__u16 stamp = bucket->lru_clock < LRU_MAX ? bucket->lru_clock + 1 : LRU_MAX;

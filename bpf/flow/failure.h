@@ -36,8 +36,8 @@ static __always_inline bool budget_has_room(__u32 number, __u32 most, const stru
 }
 
 /*
- * Counts one event against a limit of "most" events per second. Returns false if the limit is reached. Racing CPUs may
- * exceed the limit slightly.
+ * Counts one event against a per-second limit. Returns false if the limit is reached. Racing CPUs may exceed the limit
+ * slightly.
  */
 static __always_inline bool budget_take(__u32 number, __u32 most, const struct settings *settings)
 {

@@ -45,8 +45,8 @@ static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, 
 }
 
 /*
- * Whether any peer has connected to replicate its flows since the maps were created. The first peer's name is stored at
- * index 1 of the map "shadow_owners" and is never erased, so it is enough to check that element.
+ * Whether a peer has ever connected for flow replication since the maps were created. Index 1 of the map
+ * "shadow_owners" holds the first peer's name, and is never erased.
  */
 static __always_inline bool has_had_peer(void)
 {
@@ -56,11 +56,11 @@ static __always_inline bool has_had_peer(void)
 }
 
 /*
- * Delays the RST for an unknown connection by one second, to give a peer time to replicate the flow. During that
- * second, changes scratch->reason so that the packet is dropped silently.
+ * Gives a peer one second to replicate an unknown connection before Weir resets it. During that second, sets
+ * scratch->reason so that the connection's packets are dropped silently.
  *
- * The delay needs a timestamp for each connection, and a flood of forged packets can use up the space for timestamps. A
- * connection without a timestamp is reset at once, because its delay might otherwise never end.
+ * The start of each wait is stored in a table, which a flood can fill. If there is no room, the wait cannot be timed,
+ * so the connection is reset at once.
  */
 __noinline int wait_for_replica(struct scratch *scratch)
 {

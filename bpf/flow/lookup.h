@@ -72,8 +72,8 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Whether the record with this id matches the lookup key in "entry" and has not timed out. The record's state must also
- * be in the bit mask "states". This function is global, so that the verifier checks it only once.
+ * Whether the record with this id has the entry's lookup key, is in one of the given states, and has not timed out.
+ * This function is global, so that the verifier checks it only once.
  */
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
@@ -149,8 +149,8 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 
 /* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
 struct short_key {
-	__u64 client; /* the client's address and port */
-	__u64 end; /* the server's address, port, protocol and family (request: the VIP; reply: the target) */
+	__u64 client; /* the VIP of a request, or the target of a reply: address, port, protocol and family */
+	__u64 end; /* address, port, protocol and family of the VIP (in a request) or the target (in a reply) */
 };
 
 /* A record that the fast path has found. The record may be in any state. */
@@ -206,8 +206,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Try the neighbouring position. For IPv6, this try fails more often, so also prefetch the bucket for the
-	 * fallback search, flow_find_by_tag().
+	 * Try the neighbouring position. IPv6 lookups miss there more often, so for IPv6 also prefetch the bucket for
+	 * the fallback, flow_find_by_tag().
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
@@ -217,11 +217,11 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 }
 
 /*
- * Searches the bucket at "index" for a flow by its 16-bit hash ("tag"). Returns the flow's id or NO_FLOW. This is the
- * fallback for flow_find_quickly(). "client" and "end" form the lookup key; see struct short_key.
+ * Searches one bucket for a flow by its tag (a 16-bit hash), after flow_find_quickly() has failed. Returns the flow's
+ * id or NO_FLOW. The key is passed as the two fields of struct short_key.
  *
- * For speed, only the first two records with this tag are checked. So the search can miss the flow, or return an old
- * record of the same client. In both cases, the caller must fall back to flow_find().
+ * For speed, only the first two records with this tag are checked. The search can therefore miss the flow, or return an
+ * old record of the same client. The caller must then use flow_find().
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

@@ -15,10 +15,10 @@
 
 #define LEASE_SECONDS 6 /* extra lifetime, so that an entry lasts until the next flow scan renews it */
 /*
- * The expiry timer scans at least this many flow table buckets per second.
+ * The minimum speed of the flow table scan, in buckets per second.
  *
- * The scan renews the session persistence entries, so an entry must not expire between two scans. Each entry therefore
- * gets (buckets / LEASE_BUCKETS) extra seconds of lifetime.
+ * A session persistence entry must last until the next scan renews it. So the scan's duration (buckets / LEASE_BUCKETS
+ * seconds) is added to each entry's lifetime.
  */
 #define LEASE_BUCKETS 50000
 

@@ -273,10 +273,10 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves the slot at "position" for a port, and returns the position.
+ * Reserves a slot for a port, and returns the slot's position.
  *
- * The caller passes snapshots of the slot ("before") and of set->reservations ("reservations"). Returns NO_SLOT if
- * another CPU has changed either value.
+ * The arguments "before" and "reservations" are the expected values of the slot and of set->reservations. Returns
+ * NO_SLOT if another CPU has changed either.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -296,9 +296,8 @@ static __always_inline int slot_reserve(struct port_set *set, __u32 position, un
 }
 
 /*
- * Reserves a slot of the port index for a key, and returns the slot's position. The caller must then call
- * port_publish(). Returns NO_SLOT if the key belongs to a flow other than "id", if the set is full, or if another CPU
- * won the race.
+ * Reserves a slot in the port index for the flow with this id, and returns its position. The caller must then call
+ * port_publish(). Returns NO_SLOT if another flow has the key, the set is full, or another CPU won the race.
  */
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {
@@ -342,8 +341,8 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 	reservations = READ_ONCE(set->reservations);
 	set = load_after(reservations, set);
 	/*
-	 * Find the slots with this port without branching. Each match adds 0x100 plus its slot index to "found". So the
-	 * second byte of "found" is the number of matches, and the low byte is the index if there is only one match.
+	 * Search for the port without branches. The high byte of "found" counts the matching slots, and the low byte
+	 * sums their indices. With exactly one match, the low byte is therefore its index.
 	 */
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++) {

@@ -61,9 +61,10 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested. A flow's three probes
- * are due after one, two and three seconds of idle time. Without these delays, all three could be sent in one burst,
- * because the expiry timer visits each flow of a small table many times a second.
+ * Asks user space for a keepalive probe if one is due, and returns whether it did.
+ *
+ * Probes are due after 1, 2 and 3 seconds of idle time. The spacing prevents a burst, because the expiry timer may call
+ * this many times a second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

@@ -15,8 +15,8 @@
 #include "flow/state.h"
 
 /*
- * Copies the record at entry->id into the entry, if the record matches the entry's key. If "refresh" is set and the
- * flow is half open, also restarts the flow's timeout and marks it as recently used, which delays its eviction.
+ * Copies the record at entry->id into *entry if their keys match. With refresh == true, a half-open flow also gets a
+ * new timeout and is marked as recently used.
  */
 __noinline bool record_copy(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
 {
@@ -172,14 +172,16 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 	return record_store(entry, states);
 }
 
-/* Applies an event to the entry, a copy of a half-open flow, and writes the entry back to the table. */
+/* Applies an event to a copy of a half-open flow, and writes the copy back to the table. */
 static __always_inline void half_open_change(struct flow_entry *entry, enum flow_event event)
 {
 	entry_apply(entry, event, 0);
 	record_write(entry, HALF_OPEN);
 }
 
-/* Frees the half-open or replicated flow that has the entry's client and VIP. Returns false if there is none. */
+/*
+ * Frees the flow that has the entry's client and VIP and is in one of the given states. Returns false if there is none.
+ */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
 	entry_apply(entry, ON_REMOVE, 0);
@@ -187,9 +189,8 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a flow record. "word" and "seen" are the caller's snapshots of the record's first 8 bytes and timestamp. If
- * either has changed, frees nothing and returns -1. Otherwise returns flow.owner, which identifies the peer if the
- * record was a replica.
+ * Frees a flow record and returns flow.owner (for a replica, the peer's index). Does nothing and returns -1 if the
+ * record has changed: its first 8 bytes must still equal "word", and its timestamp must still equal "seen".
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -209,8 +210,8 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 }
 
 /*
- * Flags in the result of evict(). The result describes the evicted flow: its target index, ORed with these flags. The
- * caller uses it to update the counters after releasing the bucket's lock. A struct would need more BPF stack.
+ * evict() returns the evicted flow's target index ORed with these flags, which takes less BPF stack than a struct. The
+ * caller then updates the counters, after unlocking the bucket.
  */
 #define VICTIM_EXISTS 0x10000
 #define VICTIM_TIMED_OUT 0x20000
@@ -244,8 +245,10 @@ static __always_inline void count_victim(__u32 victim)
 }
 
 /*
- * Stores the entry at the position "id", and evicts any flow that is there. "inserts" is the bucket's insert count as
- * the caller read it earlier. Returns false if the count has changed, which means that another CPU has inserted a flow.
+ * Stores the entry at position "id", evicting any flow there.
+ *
+ * Returns false if another CPU has inserted a flow meanwhile. To detect this, the caller passes the earlier value of
+ * bucket->inserts.
  */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
@@ -291,8 +294,8 @@ static __always_inline struct flow_bucket *bucket_for_new_client(const struct fl
 	if (!bucket)
 		return NULL;
 	/*
-	 * Read the bucket's insert count before its hash tags. If another CPU inserts a flow in between, this CPU's
-	 * insertion then sees a changed count and fails. See also bucket_put().
+	 * Read the insertion counter before searching the bucket. The caller checks the counter again when it inserts,
+	 * to detect a concurrent insertion by another CPU. See bucket_put().
 	 */
 	*inserts = READ_ONCE(bucket->inserts);
 	bucket = load_after(*inserts, bucket);

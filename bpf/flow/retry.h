@@ -66,8 +66,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * Whether half-open flows live long enough for a delayed retry. With session persistence, Weir delays the first
-	 * retry until the client's third SYN. That SYN can arrive up to 3 s after the first.
+	 * With session persistence, Weir waits for the client's third SYN before it tries another target. That can take
+	 * 3 s, so check that half-open flows live long enough.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

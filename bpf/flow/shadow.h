@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener keeps the client's destination port for targets that have no configured port. Listeners
- * with several ports do so: a packet to VIP:8001 goes to port 8001 of the target.
+ * Whether the flow's listener preserves the destination port, so that VIP:8001 goes to the target's port 8001.
+ * Listeners with several ports do this for targets that have no configured port.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
@@ -67,8 +67,8 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 }
 
 /*
- * A quick check before the lookup of a shadow (a replica of a peer's flow). Returns false if the flow table certainly
- * has no shadow for the client in "entry", for example because this node stores no shadows at all.
+ * A quick check of whether the entry's client may have a shadow (a replica of a peer's flow). If false, the caller can
+ * skip the lookup.
  */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {

@@ -59,7 +59,7 @@
 
 enum flow_event {
 	ON_FLAGS, /* sets flags on the flow, but keeps its state */
-	ON_REOPENING_ENDED, /* the client's attempt to reconnect from the same port is over; clears FLOW_REOPENING */
+	ON_REOPENING_ENDED, /* the client is no longer reconnecting from the same port; clears FLOW_REOPENING */
 	ON_FIRST_PACKET, /* the flow's first packet after a takeover from a peer; clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
@@ -95,9 +95,9 @@ static __always_inline __u64 transition(__u64 word, __u32 from, __u8 to, __u8 fl
 }
 
 /*
- * Computes a flow's next state. "word" is the flow record's first 8 bytes, which include its state and flags (see
- * flow/word.h). Returns the new value of "word" after the event, with the flags in "added" set. If the current state
- * does not allow the event, returns "word" unchanged.
+ * Applies an event to a flow's state word, and returns the new word. The state word is the record's first 8 bytes; see
+ * flow/word.h. The last argument holds extra flags to set. If the current state does not allow the event, the word is
+ * returned unchanged.
  */
 static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 added)
 {
@@ -192,7 +192,7 @@ static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 fla
 	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
 }
 
-/* Returns the number of source NAT ports (0 or 1) that the flow reserves when it is in the given state. */
+/* Returns 1 if the flow reserves a source NAT port in the given state, and 0 otherwise. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
 	return flow->source_port && state == FLOW_ESTABLISHED;
@@ -260,8 +260,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
 		/*
-		 * ON_ACTIVE means that a packet has arrived on an idle flow. Update the last-seen time before the
-		 * state, or the expiry timer could see the old time and mark the flow as idle (FLOW_SILENT) again.
+		 * A packet has arrived on an idle flow (ON_ACTIVE). Update the last-seen time before changing the
+		 * state. Otherwise the expiry timer could see the old time and mark the flow as idle again.
 		 */
 		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
@@ -276,8 +276,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
  * Applies an event to a flow that has completed its handshake. Returns the flow's old state, or FLOW_NONE if nothing
  * changed. If several CPUs end a flow at once, only one of them updates the counters.
  *
- * "word" is a snapshot of the record's first 8 bytes, taken at the lookup. If the record now belongs to a different
- * client than in "word", nothing changes.
+ * The parameter "word" holds the record's first 8 bytes as read at the lookup. If another client has since reused the
+ * record, nothing changes.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {

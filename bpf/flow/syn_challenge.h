@@ -14,9 +14,9 @@
 
 #include "flow/port_index.h"
 
-#define PROOF_SECONDS 64 /* an address stays verified for one to two periods of this length */
+#define PROOF_SECONDS 64 /* a client address's verification expires after 1 to 2 times this duration */
 
-/* Returns the secret acknowledgment number with which this client's SYN is challenged. */
+/* Returns the secret ACK number that Weir sends to challenge this client's SYN. */
 __noinline int challenge_number(struct flow_key *key)
 {
 	const struct settings *settings = settings_find();
@@ -34,9 +34,9 @@ __noinline int challenge_number(struct flow_key *key)
 /*
  * Returns the slot that records when a client address was verified.
  *
- * Sets *present to hash(address) + the current time, in units of PROOF_SECONDS. The caller stores this value in the
- * slot to mark the address as verified. On a later call for the same address, *present minus the stored value is the
- * age of the verification.
+ * Also writes a timestamp to *present: the current time in units of PROOF_SECONDS, plus a hash of the address. To mark
+ * the address as verified, the caller stores this timestamp in the slot. Subtracting it from a later timestamp gives
+ * the age of the verification.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

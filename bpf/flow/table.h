@@ -35,8 +35,7 @@
 
 /*
  * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
- * FlowBuckets computes the same bucket. "salt" is extra input for the hash. It is 0 unless the flow's listener chooses
- * a target for each UDP datagram (FLOW_PER_DATAGRAM).
+ * FlowBuckets computes the same bucket. Only flows of :per-datagram listeners have a nonzero salt.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -143,7 +142,7 @@ static __always_inline __u8 record_family(const struct flow *flow)
 	return flow->family == FAMILY_V6 ? FAMILY_V6 : target_family(flow);
 }
 
-/* Returns a flow's NAT source address. If the flow uses its VIP as the source, returns "vip". */
+/* Returns a flow's NAT source address, which may be the VIP. */
 static __always_inline const __be32 *source_address_of(const struct flow *flow, const __be32 *vip)
 {
 	__u32 index = flow->source;
@@ -152,7 +151,7 @@ static __always_inline const __be32 *source_address_of(const struct flow *flow, 
 	return source ? source->address : vip;
 }
 
-/* Copies the result of source_address_of() to "address". "words" is the length of the address in 32-bit words. */
+/* Copies the flow's NAT source address to *address. The parameter "words" is its length in 32-bit words. */
 static __always_inline void source_address(__be32 *address, const struct flow *flow, const __be32 *vip, int words)
 {
 	const __be32 *chosen = source_address_of(flow, vip);
@@ -176,11 +175,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit set of the positions in a bucket whose 16-bit hash equals "tag". The position after a real match may be
- * included as a false positive.
+ * Searches a bucket for a 16-bit hash tag, and returns the matching positions as a bit set. A real match can cause a
+ * false match at the next position.
  *
- * Decode the set with first_way(). Position p is stored in bit 16 * (p % 4) + p / 4, because the loop compares four
- * tags at once.
+ * Decode the set with first_way(). The bits are interleaved, because the loop compares four tags at once: position p is
+ * bit 16 * (p % 4) + p / 4.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -199,8 +198,8 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 }
 
 /*
- * Returns one position from "ways", a non-empty bit set from tagged_ways(). The caller can then remove that position
- * from the set with "ways &= ways - 1".
+ * Takes a nonzero bit mask from tagged_ways(), and returns the bucket position for its lowest set bit. The caller can
+ * clear that bit with "ways &= ways - 1".
  */
 static __always_inline __u64 first_way(__u64 ways)
 {

@@ -69,12 +69,11 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Checks that a flow record was not reused for another client during a lock-free read. "word" is a snapshot of the
- * record's first 8 bytes, taken before the read. This function reloads those bytes, and compares the client's address
- * and port.
+ * Checks that a flow record was not reused for another client during a lock-free read. Compares the record's client
+ * address and port with those in the snapshot "word", taken before the read.
  *
- * "digest" is any value that the caller computed from all the fields that it read. The reload has a data dependency on
- * "digest", so a CPU such as arm64 cannot move the reload before those reads.
+ * The caller must compute the argument "digest" from all the fields that it read. This data dependency keeps a CPU such
+ * as arm64 from running the check before those reads.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

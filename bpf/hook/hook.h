@@ -33,8 +33,8 @@ static __always_inline bool hook_is_egress(const struct packet *packet);
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /*
- * Whether the current hook is unable to send the packet to "hop", so that the TC program must send it instead. If so,
- * the caller must not change the flow record, because the TC program processes the packet again from the start.
+ * Whether the packet must be left to the TC program, because the current hook cannot send to this next hop. The caller
+ * must then leave the flow record unchanged, because TC processes the packet from the start.
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
@@ -97,7 +97,7 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
  */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress);
 
-/* Returns the verdict for a packet that leaves the pipeline early. "step" says why it leaves. */
+/* Returns the verdict for a packet that leaves the pipeline early with the given step. */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress);
 
 /*

@@ -64,7 +64,7 @@ enum verdict {
 #define DROP_BIT(name, number, verdict, ...) | (unsigned __int128)(VERDICT_##verdict == VERDICT_DROPPED) << number
 #define DROPS (0 REASONS(DROP_BIT))
 
-/* Whether refusing a packet for the given reason drops the packet, rather than passing it to the kernel. */
+/* Whether this reason code has the verdict DROPPED. */
 static __always_inline int is_drop(enum reason reason)
 {
 	if (reason < 64)

@@ -110,10 +110,9 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Overwrite the old IP header with zeros, to remove it from skb->csum (the checksum of the whole packet).
+	 * Zero the old IP header, to subtract it from the packet's checksum (skb->csum).
 	 *
-	 * A valid IPv4 header already sums to zero, so it can normally stay. But if its IP options have just been
-	 * removed, it no longer sums to zero, and must be overwritten too.
+	 * An IPv4 header needs this only if its options were just removed. An intact IPv4 header already sums to zero.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -159,7 +158,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 		return STEP_FRAGMENT;
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
 		return refuse(scratch, REASON_UNTRANSLATABLE);
-	if (obstacle != REASON_REPLY_BY_STACK) /* a reply that goes through the kernel's stack is counted at egress */
+	if (obstacle != REASON_REPLY_BY_STACK) /* such a reply is counted later, at TC egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);

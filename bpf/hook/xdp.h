@@ -100,8 +100,8 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 }
 
 /*
- * Resizes the packet for a translation between IPv4 and IPv6. Weir's XDP program forwards no packets with IP options
- * and no fragments, so the length changes only by the difference between the two basic header sizes.
+ * Resizes the packet for a translation between IPv4 and IPv6. The length always changes by 20 bytes, because the XDP
+ * program never forwards fragments or packets with IP options.
  */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes)

@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first TCP window, in bytes. The ACK that ends the handshake may be lost. So a later
- * ACK also confirms the half-open flow, if its sequence number is within this window.
+ * The assumed size of a client's first TCP window, in bytes. Any ACK with a sequence number in this window completes
+ * the handshake, because the client's first ACK may be lost.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,11 +46,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Give the flow a dummy NAT source: the VIP, with port 0. No packet is sent to port 0, so the flow matches no
-	 * reply.
+	 * Set a dummy NAT source (the VIP, port 0), so that no reply matches this flow. DSR replies bypass this host
+	 * anyway.
 	 *
-	 * This lets one client port reach the same target through two VIPs. Weir normally forbids that, because a reply
-	 * would match both flows. With direct server return it is safe, because replies bypass this host.
+	 * Without the dummy, connections from one client port through two VIPs to one target would have the same reply
+	 * key, and Weir would refuse the second.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

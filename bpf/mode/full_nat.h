@@ -56,15 +56,12 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * The target is on this host. Its replies pass through the data path anyway, so it normally needs no source
-	 * NAT. Source NAT would even do harm, because the kernel drops incoming packets that have a local source
-	 * address.
+	 * A target on this host normally gets no source NAT. Its replies pass through the data path anyway, and the
+	 * kernel drops incoming packets that have a local source address.
 	 *
-	 * Use source NAT only if the client has the same address as the target. An example is a Kubernetes node that
-	 * calls its own API server through the VIP. After a failover, this client's packets travel to the peer and
-	 * back. Without source NAT, the kernel would drop the returning packets, because the client's address is local.
-	 *
-	 * A loopback client never needs source NAT here, because its packets cannot leave this host.
+	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its API server
+	 * through the VIP. After a failover, its packets travel through the peer and back, so their local source
+	 * address must be replaced. A loopback client does not need this, because its packets never leave the host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -103,11 +100,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the NAT source address if the target is in the VIP's subnet or on this host. (For a target on
-	 * this host, no route supplies a source address.)
+	 * Use the VIP as the NAT source address if the target is in the VIP's subnet. Do the same for a target on this
+	 * host, because no route supplies a source address there.
 	 *
-	 * If the listener has no configured VIP, entry->addresses.vip is simply the address that the client connected
-	 * to. Use that address only if this host owns it.
+	 * A listener without a VIP uses the client's destination address instead, but only if this host owns that
+	 * address.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -154,8 +151,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * Store the reply's destination address as the VIP. This value matters only if the flow uses the VIP as its NAT
-	 * source address (SOURCE_VIP). The replies of such a flow are addressed to the VIP.
+	 * If the flow uses the VIP as its NAT source (SOURCE_VIP), the reply's destination is the VIP, so store it.
+	 * Other flows ignore the stored value.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -229,8 +226,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Marks a flow's NAT source port as being in TIME-WAIT if the target closes the connection first. The port cannot be
- * reused while the target's socket is in that state.
+ * If the target closes first, records that the flow's NAT source port is in TIME-WAIT there. The target may then reject
+ * a new SYN from that port.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

@@ -181,7 +181,7 @@ static __always_inline void mode_guess_source(struct flow_entry *entry, const st
 		entry->flow.source = SOURCE_VIP;
 }
 
-/* Whether a source port is available for the flow in scratch->entry, or the flow needs none. Reserves nothing. */
+/* Returns false if the flow in scratch->entry needs a NAT source port and none is free. Reserves no port. */
 static __always_inline bool mode_finds_source(struct scratch *scratch)
 {
 	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
@@ -197,9 +197,8 @@ static __always_inline bool mode_header_is_pending(const struct flow *flow)
 }
 
 /*
- * Whether the flow has delivered its PROXY header, and so needs the checks in mode/proxy_guard.h. These checks keep the
- * client from opening a second connection through the same flow. That connection would have no PROXY header, so the
- * client could forge one.
+ * Whether the flow has delivered its PROXY header. From then on, mode/proxy_guard.h checks the client's packets.
+ * Otherwise the client could open a second connection through this flow, and send a forged PROXY header.
  */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
@@ -219,11 +218,11 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether Weir must send the target a probe instead of the client's packet. The flow in scratch->entry must be half
- * open, or a replica of a peer's flow.
+ * Whether Weir must probe the target instead of forwarding the client's packet. Call this only for half-open or
+ * replicated flows.
  *
- * The probe tests whether the target's socket is still open. If the socket is closed, the client's packet could open a
- * new connection without a PROXY header; see mode/proxy_guard.h.
+ * The probe checks that the target's socket is still open. Otherwise the client's packet could open a new connection
+ * without a PROXY header; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -262,8 +261,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether a packet is a retransmission of the packet that opened a half-open flow. "opened" is that existing flow, and
- * "flow" is the new flow that the packet would otherwise create.
+ * Whether the current packet is a retransmission of a half-open flow's first packet. The parameter "opened" is the
+ * half-open flow. The parameter "flow" is built from the current packet.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -274,9 +273,9 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether a client's packet on a half-open flow must be dropped because it could reach another client's connection.
- * Full NAT reuses source ports, so the target may still have an old connection on this flow's port. The old connection
- * is known to be gone only after the target has answered the new SYN with a SYN-ACK.
+ * Whether a client's packet must be dropped because it could reach another client's connection. Full NAT reuses source
+ * ports, so the target may still have an old connection on this half-open flow's port. Only the target's SYN-ACK proves
+ * that the old connection is gone.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

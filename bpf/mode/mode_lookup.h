@@ -11,8 +11,8 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet that contains the client's real address. Every packet contains that address,
- * except a target's reply in full NAT mode. Do not use this function for such a reply.
+ * Builds the lookup key for a packet. Do not use this for a target's reply in full NAT mode, because such a reply does
+ * not contain the client's address.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
@@ -53,8 +53,7 @@ static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 }
 
 /*
- * Whether Weir itself answers the SYNs that clients send to this listener, as it does for SNI routing. Such a listener
- * cannot adopt an open connection without having seen its handshake.
+ * Whether this listener uses the SYN proxy, as SNI routing does. Such a listener cannot adopt a connection mid-stream.
  */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {

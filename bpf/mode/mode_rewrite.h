@@ -17,8 +17,8 @@ static __always_inline enum flow_mode base_mode(const struct flow *flow)
 }
 
 /*
- * Fills in a rewrite, except for its next hop. "addresses" is read only if the client or the target is IPv6. "mode"
- * must be base_mode(flow); it is a parameter so that the fast path can pass a constant.
+ * Fills in a struct rewrite, except for its next hop. The addresses argument is needed only for an IPv6 client or
+ * target. The mode argument must equal base_mode(flow); it lets the fast path pass a constant.
  */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
@@ -55,11 +55,10 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a dummy value that acts as a read barrier. Pass it to flow_is_unchanged().
+ * Returns the sum of the fields that mode_rewrite() read from a flow without a lock.
  *
- * mode_rewrite() reads a flow's fields without a lock. Afterwards, flow_is_unchanged() checks that the flow's record
- * was not reused. The dummy value is the sum of those fields, so the CPU must finish reading them before it can run the
- * check.
+ * Pass the sum to flow_is_unchanged(). The data dependency acts as a read barrier: the CPU must read all the fields
+ * before it checks that the flow's record was not reused.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {

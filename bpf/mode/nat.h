@@ -144,10 +144,9 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 }
 
 /*
- * Updates a half-open flow for a target's reply. Returns whether the flow can now be confirmed (become established).
+ * Updates a half-open flow when the target replies. Returns whether the flow can now become established.
  *
- * This node may have adopted a TCP connection without seeing its handshake. Any reply except a SYN-ACK or an RST
- * confirms such a flow.
+ * If this node missed a TCP connection's handshake, any reply except a SYN-ACK or an RST establishes the flow.
  */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)

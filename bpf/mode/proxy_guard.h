@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * When this node takes over a peer's flow, it probes whether the target still has the connection. It waits at most 1/10
- * of a second for the answer, because the answer may be routed to another node and never arrive here.
+ * The probe timeout is 1/10 s. After taking over a peer's flow, this node probes whether the target still has the
+ * connection. A timeout is needed because the answer may be routed to another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -67,8 +67,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * Assume that the target sent its FIN at the start of the flow, because FLOW_GUEST_CLOSING does not record the
-	 * FIN's time. (This state is used for a closing flow that could not be confirmed because the table was full.)
+	 * FLOW_GUEST_CLOSING is a closing flow that was opened while the table was full. It does not store the time of
+	 * the target's FIN, so use the flow's age instead.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -118,8 +118,8 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. The data path can recognize the target's ACK of it in two cases: the
-		 * FIN's sequence number is known, or the target has already sent its own FIN.
+		 * This is the client's first FIN. Set GUARD_FIN_TRUSTED if Weir will be able to recognize the target's
+		 * ACK. That requires either the FIN's sequence number or an earlier FIN from the target.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -151,11 +151,10 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether this node is still waiting for the target to answer a probe. The first call starts the wait. The client's
- * packets are blocked during the wait.
+ * Whether the client's packets must still wait for the target to answer a probe. The first call starts the wait.
  *
- * This node sends the probe when it takes over a peer's PROXY protocol flow. The connection may have closed just before
- * the peer died. If so, a forwarded packet could open a new connection without a PROXY header.
+ * When this node takes over a PROXY protocol flow, the probe checks that the connection is still open. If it closed
+ * just before the peer died, a forwarded packet could open a new connection without a PROXY header.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -166,10 +165,10 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent, by making flow->answered nonzero.
+	 * A nonzero flow->answered marks the probe as sent.
 	 *
-	 * The value is 1 because this field also stores the time of the target's FIN (GUARD_FIN_AGE). That time is
-	 * unknown here. 1 means "at the start of the flow", which is the safest assumption.
+	 * The same field is also read as the flow's age at the target's FIN (GUARD_FIN_AGE). That age is unknown here,
+	 * so store the safest guess: 1, the start of the flow.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

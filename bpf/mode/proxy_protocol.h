@@ -25,8 +25,8 @@ static __always_inline bool header_is_pending(const struct flow *flow)
 }
 
 /*
- * Returns the sequence number of the client's first data byte. Valid only until the PROXY header is acknowledged,
- * because the number is kept in the upper half of flow.recent_totals, which later holds traffic counts.
+ * Returns the sequence number of the client's first data byte. It is stored temporarily in flow.recent_totals, and is
+ * valid only until the PROXY header is acknowledged.
  */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {

@@ -31,12 +31,12 @@
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
 /*
- * A new flow may take the NAT source port of a half-open flow. If the new client's address is unverified, the half-open
- * flow must have been idle for this many seconds.
+ * Once a half-open flow has been idle for this long, even a client with an unverified address may take its NAT source
+ * port.
  */
 #define HANDSHAKE_SECONDS 2
 
-/* The result of a port search if the client must first prove that its address is real (see flow/syn_challenge.h). */
+/* A port search returns this if the client must first pass a SYN challenge (see flow/syn_challenge.h). */
 #define NEEDS_PROOF -2
 
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
@@ -45,7 +45,7 @@
 /* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* the port is taken from a closed connection whose flow has not expired yet */
+	PORT_CLOSED, /* the port belongs to a closed connection whose flow has not expired yet */
 	/*
 	 * The target has the port in TIME-WAIT, and would reject a SYN whose TCP timestamp is too old. So the new
 	 * connection must do without timestamps.
@@ -53,14 +53,14 @@ enum port_cost {
 	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* the port is taken from a connection that has timed out or that the client has reset */
-	PORT_HALF_OPEN, /* the port is taken from an unfinished handshake, whose SYN may have been forged */
+	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
+	PORT_HALF_OPEN, /* using the port evicts a half-open flow, whose SYN may have been forged */
 	PORT_BUSY,
 };
 
 /*
- * Records that the flow's target now holds the flow's source port in TIME-WAIT. Stores the high bits of the flow's last
- * sequence number, which determine whether a new SYN can reuse the port.
+ * Marks the flow's source port as being in TIME-WAIT at the target. Also stores the high bits of the last sequence
+ * number, to decide later whether a new SYN can reuse the port.
  */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
@@ -156,9 +156,8 @@ static __always_inline __u32 random_source_port(const struct settings *settings)
 }
 
 /*
- * Returns the index of the source NAT address to try, from the listener's :source-addresses. "try" is the number of
- * ports tried so far. The index depends on the client's address, so a client keeps its source NAT address while that
- * address has free ports.
+ * Picks one of the listener's :source-addresses by a hash of the client's address, and returns its index. A client thus
+ * keeps its NAT address while that has free ports. After every ADDRESS_TRIES failed ports, the next address is picked.
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
@@ -236,12 +235,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a NAT source port by evicting the flow that holds it. Does nothing if the eviction would cost more than "most"
- * (enum port_cost).
+ * Frees a NAT source port by evicting the flow that holds it, unless the cost exceeds the given maximum.
  *
- * For a new connection, pass NO_FLOW as "id". For a flow that is imported from a peer or during an upgrade, pass that
- * flow's id. An imported flow cannot switch to another port, so it may also evict any non-established flow, whatever
- * the cost.
+ * The id identifies the flow that needs the port; a new connection passes NO_FLOW. A flow imported from a peer or
+ * during an upgrade cannot change its port, so it may evict a non-established flow at any cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -258,10 +255,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address is its VIP.
+ * Whether the flow's NAT source address is its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers do.
  *
- * flow.source could encode that address in two ways: as SOURCE_VIP, or as an index into the map "sources". The caller
- * must use SOURCE_VIP, as peer nodes do, because lookups compare the encoded values.
+ * Lookups compare flow.source, so they would miss a flow that stores the same address as an index into the map
+ * "sources".
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -283,10 +280,10 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a value that means "this flow's target is under a SYN flood in the current jiffy".
+ * Encodes the flow's target and the current jiffy in one value.
  *
- * port_choose() stores the value when it detects a flood. While the stored value still matches, port_choose() skips the
- * port search for clients whose address is unverified.
+ * port_choose() stores this value when the target is under a SYN flood. For the rest of that jiffy, it skips the port
+ * search for unverified clients.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -352,9 +349,10 @@ __noinline bool port_is_available(struct scratch *scratch)
 }
 
 /*
- * Reserves a source NAT address and port for a new flow. "sequence" is the sequence number of the flow's SYN. Returns
- * the position of the reserved slot in the port index, which the caller passes to port_publish(). Returns NO_SLOT if no
- * port could be reserved, or NEEDS_PROOF if the client must first prove that its address is not forged.
+ * Reserves a source NAT address and port for a new flow. "sequence" is the SYN's sequence number.
+ *
+ * Returns the reserved slot, to be passed to port_publish(). Returns NO_SLOT if no port could be reserved. Returns
+ * NEEDS_PROOF if the client must first prove that its address is not forged.
  */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {

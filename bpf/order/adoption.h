@@ -71,8 +71,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * Two different connections use the same client port: "order" from the old flow table, and "flow" from
-		 * the new table. Keep the younger connection. On a tie, keep "order" only if it is established.
+		 * The old and the new flow table hold different connections from the same client port. Keep the younger
+		 * one. On a tie, the old table's connection (*order) wins only if it is established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -117,8 +117,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * Copy the acknowledgment number for TCP only. For UDP, the same field (alias target_checked) holds the time
-	 * when the flow's target was last checked. Some older Weir versions did not set that time, so reinitialize it.
+	 * For TCP, copy the acknowledgment number. UDP uses this field for the time of the last target check. Reset
+	 * that time instead of copying it, because some older Weir versions left it unset.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -44,8 +44,7 @@ static __always_inline bool has_same_translation(const struct flow *one, const s
 }
 
 /*
- * Whether "entry" and the stored flow with this id are the same connection. An older or newer connection from the same
- * client port does not match.
+ * Whether the stored flow with this id is the same connection as *entry, rather than a reuse of the same client port.
  */
 static __always_inline bool is_same_connection(__u32 id, const struct flow_entry *entry)
 {
@@ -58,9 +57,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow's translation includes a randomly chosen value. That value is a NAT source port, or the sequence
- * offset of a SYN-proxied flow (flow->scales is then nonzero). It lets is_same_connection() distinguish successive
- * connections from the same client port.
+ * Whether the flow has a NAT source port or a SYN proxy sequence offset (indicated by flow->scales). Both values are
+ * random, so is_same_connection() uses them to distinguish successive connections from one client port.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {

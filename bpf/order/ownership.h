@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow may have started at the same time as the flow in a peer's report. A delayed report understates
- * the age of the peer's flow. So the local flow may be up to MAX_REPORT_DELAY_SECONDS older than the reported age.
+ * Whether the local flow and a peer's flow may have started at the same time. The peer's report can arrive late, so the
+ * comparison allows a margin of MAX_REPORT_DELAY_SECONDS.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -54,10 +54,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open, although this node has seen the connection close.
+ * Whether this node has seen a full NAT connection close, but a peer still reports it as open.
  *
- * If so, the caller must not store a replica of the peer's flow. The replica would evict the local flow, because both
- * use the same NAT source port. The local flow must stay until the peer has learned of the close.
+ * If so, the local flow must stay until the peer learns of the close. The caller must not store the peer's replica,
+ * which has the same NAT port and would evict the local flow.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -114,12 +114,11 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's report ("order") is about a connection that has already ended.
+ * Whether a peer reports a connection that has already ended. A peer can miss the end during a network partition or a
+ * takeover.
  *
- * "shadow" is a stored replica with the same client address and port. If it is newer and belongs to another peer, the
- * client has reused its port. So the reported connection must be over.
- *
- * A peer can miss the end of a connection during a network partition, or when it takes over from a dead node.
+ * The report (*order) is compared with a stored replica (*shadow) of the same client address and port. A newer replica
+ * from another peer proves that the client has reused the port.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -224,11 +223,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow immediately if the flow's packets reached this node before its replica did. Those packets
- * have left a local flow in a PICKED_UP state.
+ * Takes over a peer's flow at once if this node is already forwarding its packets (a PICKED_UP state). That happens
+ * when packets arrive before the replica.
  *
- * The takeover cannot wait for the next packet, because the connection may already have closed. The peer would then
- * count the connection as open until it times out.
+ * Do not wait for another packet: the connection may have closed, and the peer would keep counting it until it times
+ * out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

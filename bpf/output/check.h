@@ -76,8 +76,8 @@ static __always_inline const __be32 *check_client(const struct check *check)
 }
 
 /*
- * Rewrites a packet that matched no flow, if it belongs to a health check. Returns STEP_REFUSE for any other packet,
- * without changing scratch->reason.
+ * Rewrites a health check packet. Called if no flow matched. For other packets, returns STEP_REFUSE and keeps
+ * scratch->reason.
  */
 __noinline enum step check_translate(hook_context *context, struct scratch *scratch)
 {

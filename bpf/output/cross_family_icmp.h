@@ -21,8 +21,8 @@
 #define ICMPV6_UNKNOWN_NEXT_HEADER 1
 #define NO_FIELD -1
 /*
- * The maximum number of payload bytes to keep from the packet that an ICMP error quotes. The limit keeps an IPv4 ICMP
- * error within its maximum size.
+ * An ICMP error quotes at most this many payload bytes of the original packet. This keeps an IPv4 ICMP error within its
+ * maximum size.
  */
 #define QUOTED_MAX_BYTES (ICMP_ERROR_MAX_BYTES - 2 * sizeof(struct iphdr) - sizeof(struct icmp_header))
 
@@ -44,7 +44,7 @@ static __always_inline int pointer_to_ipv6(__u32 pointer)
 	return pointer < offsetof(struct iphdr, id) ? (int)offsetof(struct ipv6hdr, payload_len) : NO_FIELD;
 }
 
-/* The reverse of pointer_to_ipv6() (RFC 7915 figure 6). */
+/* Converts the pointer of an ICMP "parameter problem" error from IPv6 to IPv4 (RFC 7915 figure 6). */
 static __always_inline int pointer_to_ipv4(__u32 pointer)
 {
 	if (pointer >= offsetof(struct ipv6hdr, saddr) && pointer < sizeof(struct ipv6hdr))
@@ -169,7 +169,7 @@ __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *s
 
 /*
  * Builds the translated ICMP error in the per-CPU output buffer (struct answer). Returns its length, or 0 on failure.
- * "payload" is the original length of the quoted packet's IP payload, as returned by quoted_transport_rewrite().
+ * The last argument is the quoted packet's original payload length, from quoted_transport_rewrite().
  */
 __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct icmp_header *icmp, __u32 payload)
 {

@@ -34,7 +34,7 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 	return bpf_map_lookup_elem(&waiting_lines, &zero);
 }
 
-/* Indices in skb->cb. mark_sent() uses the indices 0 and 1. */
+/* The indices in skb->cb for a queued packet's data. They start at 2, because mark_sent() uses 0 and 1. */
 enum waiting {
 	WAITING_INTERFACE = 2, /* the incoming interface */
 	WAITING_SINCE = 3,
@@ -50,8 +50,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the count of queued packets if they have all been lost, for example because the queue's veth pair was
-	 * set down. Queued packets keep updating queue->seen, so a second without an update means that none is left.
+	 * Reset the queue's packet count after a second without activity. Queued packets keep updating queue->seen, so
+	 * they must have been lost, for example because the veth pair went down.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

@@ -17,7 +17,7 @@
 
 #define FRAGMENT_UNIT 8 /* the unit of the fragment offset, in bytes */
 #define IPV4_HEADER_MAX 60
-#define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
+#define ADJUST_ROOM_MAX 0xfff /* the limit for the bytes added by one call of bpf_skb_adjust_room() */
 #define SPLIT_MARK 0x66726167 /* the value of skb->cb[0] while a packet is being split into fragments */
 
 /* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] mark the packet as being fragmented. */
@@ -63,11 +63,10 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Set the More Fragments flag, so that our XDP program passes this packet on to TC, as it does with all
-	 * fragments.
+	 * The packet will be re-injected at ingress, where TC will split it. Generic XDP sees it first, and would treat
+	 * it as a new packet because XDP cannot read our mark in skb->cb.
 	 *
-	 * The packet is about to be re-injected at ingress, where TC will split it. Generic XDP sees the packet first,
-	 * and cannot read the mark in skb->cb. Without the flag, XDP would treat it as a new packet.
+	 * So set the More Fragments flag: our XDP program passes all fragments on to TC.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
@@ -102,8 +101,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * Fragments that are translated to IPv6 get an extra fragment header, so subtract its size from the
-		 * MTU. If the packet is already a fragment, mtu_before_translation() has done that subtraction.
+		 * When translating to IPv6, reduce the MTU to leave room for a fragment header. For a packet that is
+		 * already a fragment, mtu_before_translation() has done so.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))

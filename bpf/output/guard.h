@@ -130,7 +130,7 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	       icmp->type == ICMP_ADDRESS_MASK;
 }
 
-/* Whether a packet that matches no listener must be dropped, because it goes from a client straight to a target. */
+/* Whether to drop a packet because a client sent it straight to a target. Called if no listener matched. */
 __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();

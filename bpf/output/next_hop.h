@@ -22,10 +22,7 @@ static __always_inline void hop_to_stack(struct hop *hop, enum reason reason)
 	hop->reason = reason;
 }
 
-/*
- * Maps a failed route lookup to an enum reason. The kernel returns NOT_FWDED both for a local address and for a missing
- * route.
- */
+/* Returns the reason code for a failed route lookup. NOT_FWDED can mean either a local address or a missing route. */
 static __always_inline enum reason fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
 {
 	switch (result) {
@@ -118,11 +115,11 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * Looks up a route, even if the incoming interface has IP forwarding disabled. A full NAT host may disable forwarding,
- * so that clients cannot reach the targets directly.
+ * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. A full NAT host may
+ * disable it to keep clients from reaching the targets directly.
  *
- * bpf_fib_lookup() fails on such an interface. This function then retries with a dummy interface as the incoming
- * interface. User space creates the dummy with forwarding enabled; it never receives a packet.
+ * In that case, the lookup is repeated as if the packet came from a dummy interface. User space creates that interface
+ * with forwarding enabled; it carries no traffic.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -138,9 +135,8 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 /*
  * Whether the rewrite changes a packet's source to an address of this host.
  *
- * This function checks the map own_addresses first. The map can be outdated while the daemon is stopped, so a route
- * lookup serves as a fallback. The fallback also returns true for an unroutable address, because the kernel gives the
- * same result as for a local address.
+ * Checks the map own_addresses first. Then tries a route lookup, because the map can be outdated while the daemon is
+ * stopped. That lookup cannot distinguish local from unroutable addresses, so both return true.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -170,8 +166,8 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		return;
 	}
 	/*
-	 * Detect a local destination before the route lookup. For a packet from the loopback interface, the lookup
-	 * gives the same result for a local destination and for a missing route.
+	 * Check for a local destination first. For packets from the loopback interface, the route lookup cannot tell a
+	 * local destination from a missing route.
 	 */
 	if (address_is_loopback(family, fib.ipv6_dst) ||
 	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(family, fib.ipv6_dst))) {

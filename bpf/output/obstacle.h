@@ -103,8 +103,8 @@ static __always_inline bool is_translated_at_egress(const struct packet *packet,
 }
 
 /*
- * Takes the reason why a packet cannot be redirected ("obstacle"), and returns the reason code to use if the packet is
- * a target's reply. For example, REASON_TTL_EXCEEDED becomes REASON_REPLY_TTL_EXCEEDED.
+ * Returns the reason code for a target's reply that cannot be redirected. For example, REASON_TTL_EXCEEDED becomes
+ * REASON_REPLY_TTL_EXCEEDED.
  */
 static __always_inline enum reason reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
 						  const struct hop *hop, enum reason obstacle)
@@ -134,7 +134,7 @@ static __always_inline bool stays_untranslated(enum reason obstacle)
 	       obstacle == REASON_REPLY_BY_STACK;
 }
 
-/* Whether this reason only means that the kernel must resolve the neighbour's MAC. The packet is still redirected. */
+/* Whether the packet can still be redirected, provided that the kernel resolves the next hop's MAC. */
 static __always_inline bool needs_neighbour_lookup(enum reason obstacle)
 {
 	return obstacle == REASON_NO_NEIGHBOUR || obstacle == REASON_REPLY_NO_NEIGHBOUR ||

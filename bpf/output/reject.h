@@ -71,7 +71,7 @@ static __always_inline __u32 answer_header_length(const struct packet *packet)
 	return packet->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 }
 
-/* Writes the IP header of an RST or ICMP error that answers "packet". "length" is the length of the IP payload. */
+/* Writes the IP header of an RST or ICMP error in reply to the packet. The length excludes this header. */
 static __always_inline void answer_ip_header(struct answer *answer, const struct packet *packet, __u8 protocol,
 					     __u32 length)
 {
@@ -224,11 +224,11 @@ struct answer_tag {
 };
 
 /*
- * Pops one VLAN tag if the frame's data contains a tag. Saves the popped tag in *popped, so that the caller can restore
- * it. The BPF helpers that resize a packet need the IP header directly behind the Ethernet header.
+ * Moves a VLAN tag out of the frame's data, because the BPF resize helpers need the IP header directly behind the
+ * Ethernet header.
  *
  * At TC, the outer tag is in the skb's metadata, and only an inner tag is in the data. Popping the outer tag moves the
- * inner tag into the metadata.
+ * inner tag into the metadata. The popped tag is saved in *popped, so that the caller can restore it.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {

@@ -54,9 +54,7 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 	return answer_header_length(packet) + length;
 }
 
-/*
- * Replaces a target's RST or ICMP error with the client's saved SYN, so that the SYN is retried. Returns the verdict.
- */
+/* Retries a refused SYN: overwrites the target's RST or ICMP error with the client's saved SYN. Returns the verdict. */
 __noinline int retry_syn(hook_context *context, struct scratch *scratch)
 {
 	struct syn_arrival arrival = {};

@@ -42,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet may have arrived through the interface "expected". The data path sees only the physical
- * port, so it assumes true whenever "expected" is a VLAN device, bridge or bond.
+ * Whether a VLAN-tagged packet may have arrived through the expected interface. The data path sees only the physical
+ * port, so any VLAN device, bridge or bond counts as a match.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -55,8 +55,8 @@ __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 }
 
 /*
- * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. If "if_absent" is
- * true, a UDP datagram without a checksum gets one too. Returns false if the packet must be dropped.
+ * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. The flag
+ * if_absent also adds a missing UDP checksum. Returns false if the packet must be dropped.
  */
 __noinline bool complete_checksum(hook_context *context, struct packet *packet, bool if_absent)
 {
@@ -73,8 +73,8 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
 	/*
-	 * Add the pseudo header only if the checksum field is 0. Otherwise the sender used checksum offload: the field
-	 * already holds the sum of the pseudo header, and bytes_sum() includes the field.
+	 * A nonzero checksum field already holds the sum of the pseudo header (checksum offload), and bytes_sum()
+	 * includes that field. So add the pseudo header only if the field is 0.
 	 */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;

@@ -65,7 +65,7 @@ static __always_inline __u32 elapsed(__u32 from, __u32 to)
 }
 
 /*
- * Returns one | other, and makes the compiler compute the result at this point. In a series of ORs, the compiler would
+ * Returns the bitwise OR, and makes the compiler compute it at this point. In a series of ORs, the compiler would
  * otherwise load all operands first, and save them on the stack.
  */
 static __always_inline __u64 or_with_barrier(__u64 one, __u64 other)

@@ -31,7 +31,7 @@ static __always_inline __u16 mtu_before_translation(const struct packet *packet,
 	return mtu - IP_HEADER_DIFFERENCE - (is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0);
 }
 
-/* Whether the packet is an IPv4 datagram, or its first fragment, without a UDP checksum. */
+/* Whether an IPv4 UDP packet has no checksum. Always false for fragments after the first. */
 static __always_inline bool lacks_udp_checksum(hook_context *context, const struct packet *packet)
 {
 	const struct udphdr *udp;
@@ -105,8 +105,8 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 
 	if (!is_fragment(packet)) {
 		/*
-		 * An IPv6 sender never lowers its path MTU below 1,280 bytes, so IPv4 routers must be allowed to
-		 * fragment packets up to that size.
+		 * Clear DF on packets of up to 1,280 bytes. An IPv6 sender never lowers its path MTU below that, so
+		 * IPv4 routers may have to fragment them.
 		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
 		fields->identification = fields->may_fragment ? random_identification() : 0;

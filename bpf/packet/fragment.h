@@ -75,7 +75,7 @@ __noinline bool fragment_is_given_up(struct packet *packet)
 	return fragment && !fragment->destination_port;
 }
 
-/* Copies the stored ports into the key of a later fragment. */
+/* Copies the ports saved from a datagram's first fragment into a later fragment's flow key. */
 __noinline enum reason fragment_load_ports(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;

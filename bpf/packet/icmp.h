@@ -112,8 +112,8 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 }
 
 /*
- * Returns the offset of the transport header that an ICMP error quotes. The mask gives the BPF verifier an upper bound
- * for the offset. Before Linux 6.2, the verifier forgets the bound that packet_at() checks.
+ * Returns the offset of the transport header inside an ICMP error. The mask bounds the offset for the BPF verifier.
+ * packet_at() also checks the bound, but before Linux 6.2 the verifier forgets that check.
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
@@ -124,8 +124,8 @@ static __always_inline __u32 quoted_transport(const struct quote *quote)
 }
 
 /*
- * Updates the TCP or UDP checksum in the packet that an ICMP error quotes. Returns false if there is no checksum, for
- * example because the quoted part is too short.
+ * Updates the TCP or UDP checksum of the packet embedded in an ICMP error. Returns false if there is no checksum, for
+ * example because that packet is truncated.
  */
 static __always_inline bool quote_fix_transport(hook_context *context, const struct packet *packet,
 						const struct quote *quote, __u32 delta)
@@ -173,8 +173,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * The delta for the ICMP checksum. For IPv4 it omits the address change, because the quoted IPv4 header's own
-	 * checksum changes by the opposite amount.
+	 * The delta for the ICMP checksum. For IPv4, leave out the address change, because updating the quoted IP
+	 * header's checksum cancels it out.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

@@ -175,8 +175,8 @@ static __always_inline __u32 tcp_payload_length(const struct packet *packet, con
 }
 
 /*
- * Whether the packet's destination MAC or IP address is a broadcast or multicast address. Also true for a packet from
- * the network that is addressed to a loopback address.
+ * Whether the destination MAC or IP address is broadcast or multicast. Also returns true if an external packet has a
+ * loopback destination.
  */
 static __always_inline bool is_multicast(hook_context *context, const struct packet *packet)
 {

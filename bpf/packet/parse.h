@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Parses the headers into a struct packet. Any result but REASON_NONE says why the packet is left to the kernel. */
+/* Parses headers into a struct packet. Returns REASON_NONE, or the reason for passing the packet to the kernel. */
 #ifndef WEIR_PACKET_PARSE_H
 #define WEIR_PACKET_PARSE_H
 
@@ -103,7 +103,7 @@ static __always_inline enum reason parse_ipv4(struct packet *packet, struct curs
 	packet->bytes = bpf_ntohs(ip->tot_len);
 	if (ip->version != 4 || header < sizeof(*ip))
 		return REASON_TRUNCATED;
-	/* GSO packets are exempt from this check, because above 64 KiB their total length is 0 (BIG TCP). */
+	/* Check the IP total length, except in GSO packets. They set that field to 0 above 64 KiB (BIG TCP). */
 	if (packet->bytes < header && !(packet->flags & PACKET_GSO))
 		return REASON_TRUNCATED;
 	packet->family = FAMILY_V4;
@@ -177,7 +177,7 @@ static __always_inline enum reason parse_ipv6(struct packet *packet, struct curs
 	__builtin_memcpy(packet->key.destination, &ip->daddr, sizeof(packet->key.destination));
 	cursor->at = ip + 1;
 	next = ip->nexthdr;
-	/* Unless this loop is unrolled, the verifier of Linux 7.3 checks the whole program twice. */
+	/* Unrolling this loop keeps the Linux 7.3 verifier from checking the whole program twice. */
 #pragma unroll
 	for (int i = 0; i < EXTENSION_HEADERS; i++) {
 		if (is_transport(next) || packet->flags & PACKET_LATER_FRAGMENT)
@@ -248,8 +248,8 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * Whether this is an IPv6 header in which neither address is the loopback address ::1. For speed, only the first 32
- * bits of each address are tested. No other address in real use starts with 32 zero bits.
+ * Whether this is an IPv6 header without the loopback address ::1. For speed, any address that starts with 32 zero bits
+ * counts as ::1. In practice, only ::1 starts that way.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
@@ -305,7 +305,7 @@ static __always_inline void read_plain_headers(struct packet *packet, const void
 	packet->tcp_flags = packet->key.protocol == IPPROTO_TCP ? ((const __u8 *)tcp)[13] : 0;
 }
 
-/* Returns the frame if it is long enough for an IP header of this family and a TCP header, or else NULL. */
+/* Returns the frame, or NULL if it is too short for this family's IP header plus a TCP header. */
 static __always_inline void *frame_of(const hook_context *context, enum family family)
 {
 	return packet_at(context, 0, ETH_HLEN + ip_header_length(family) + sizeof(struct tcphdr));

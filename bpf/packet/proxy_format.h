@@ -47,8 +47,8 @@ __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base
 }
 
 /*
- * Returns a bit mask that marks the 16-bit groups which "::" replaces in an IPv6 address. "::" replaces the longest run
- * of two or more zero groups, or the first such run if there is a tie (RFC 5952).
+ * Returns a bit mask of the IPv6 address groups to abbreviate as "::". These are the longest run of two or more zero
+ * groups. In a tie, the first run wins (RFC 5952).
  */
 static __always_inline __u32 elided_groups(const __be16 *groups)
 {

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Encapsulates an IPv4 or IPv6 packet in an outer IPv4 or IPv6 header, either directly (RFC 2003, RFC 2473, RFC 4213)
- * or with GUE variant 1, in which the packet follows the UDP header (draft-ietf-intarea-gue-09 section 4). The UDP
- * checksum is 0, because the inner packet has its own checksum. RFC 6935 allows that for tunnels over IPv6 too.
+ * Wraps an IP packet in an outer IPv4 or IPv6 header. The tunnel is either IP in IP (RFC 2003, RFC 2473, RFC 4213) or
+ * GUE variant 1 (draft-ietf-intarea-gue-09 section 4).
+ *
+ * GUE adds a UDP header. Its checksum is 0, because the inner packet has its own checksum. RFC 6935 allows that over
+ * IPv6 too.
  *
  * The UDP source port and the flow label differ per flow, so that routers and the target's NIC can spread the flows
  * over paths and queues.
@@ -54,9 +56,8 @@ static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
 	/*
-	 * Derive the outer IP ID from the inner ID and the flow's hash (outer->label). The inner ID alone is not
-	 * unique, because all clients share the tunnel's outer addresses. The target could then mix up fragments from
-	 * different clients.
+	 * Add the flow's hash (outer->label) to the inner IP ID to get the outer ID. All clients share the tunnel's
+	 * outer addresses. Without the hash, the target could mix up fragments from two clients that use the same ID.
 	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 }

@@ -94,17 +94,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * Save the flow, and send the PROXY header only if that succeeds. The write fails if another CPU has
-		 * just processed the target's ACK of the header, so there is no need to resend it.
+		 * Send the PROXY header only if saving the flow succeeds. A failure means that another CPU has just
+		 * seen the target acknowledge the header.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The PROXY header is about to overwrite this packet. If the packet's data cannot be sent together with the
-	 * header, keep the data by re-injecting a clone at ingress. The clone will be queued until the target
-	 * acknowledges the header (STEP_HOLD_SEGMENT).
+	 * The PROXY header is about to overwrite this packet. If the client's data cannot be sent with the header, save
+	 * the data by cloning the packet to ingress. The clone waits in a queue until the target acknowledges the
+	 * header (STEP_HOLD_SEGMENT).
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Replaces a client's packet with a segment that this host sends on the client's behalf. That segment is either the
- * PROXY header, or a probe that tests whether the target still has the connection (mode/proxy_guard.h).
+ * Replaces a client's packet with a generated segment for the target: either the PROXY header or a probe. The probe
+ * tests whether the target still has the connection; see mode/proxy_guard.h.
  */
 #ifndef WEIR_PROXY_SEGMENT_H
 #define WEIR_PROXY_SEGMENT_H
@@ -10,14 +10,14 @@
 #include "output/valid_checksum.h"
 
 /*
- * The largest IP packet that combines the PROXY header with client data. This is the minimum MTU of IPv6, so it needs
- * no path MTU discovery.
+ * The size limit for a packet that holds both the PROXY header and client data. Using IPv6's minimum MTU avoids path
+ * MTU discovery.
  */
 #define COMBINED_MAX_BYTES 1280
 
 /*
- * Copies the source and destination of the client's packet into the IP header that is being built. This is needed
- * because answer_ip_header() builds the header of a reply, with the two addresses swapped.
+ * Gives the new IP header the same source and destination as the client's packet. This undoes the address swap in
+ * answer_ip_header().
  */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
 {
@@ -34,11 +34,9 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 }
 
 /*
- * Returns how many payload bytes of the client's packet can be sent in the same segment as the PROXY header: either all
- * or none.
+ * Returns the client's payload length if the payload can share a segment with the PROXY header. Otherwise returns 0.
  *
- * Returns 0 for a packet with a FIN. Weir would miss that FIN, because it tracks FINs only after the target has
- * acknowledged the header.
+ * A packet with a FIN is never combined, because Weir tracks FINs only after the target has acknowledged the header.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
@@ -63,8 +61,8 @@ __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Copies the payload of the client's packet into the segment that is being built. "bytes" is the payload's length, and
- * "at" is its offset in the new packet. Appends zeros as padding for the checksum calculation.
+ * Copies the client's payload into the segment being built, at the given offset. Appends zeros as padding for the
+ * checksum calculation.
  */
 __noinline bool append_data(hook_context *context, struct packet *packet, __u32 at, __u32 bytes)
 {

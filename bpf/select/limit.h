@@ -45,9 +45,8 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * "before" is the time at which the token bucket will be full. Treat the bucket as full if that time
-		 * has passed or is invalid. A time beyond now + capacity is invalid: it is left over from a different
-		 * rate setting.
+		 * *full_at is the time when the token bucket will be full. Replace a past time with the current time.
+		 * Do the same for a time beyond now + capacity, which is left over from a different rate setting.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
@@ -73,7 +72,8 @@ static __always_inline struct source_key source_key_of(const struct flow_entry *
 }
 
 /*
- * Applies the per-client limit. The buckets are in an LRU map, so a client that was evicted gets a full bucket again.
+ * Applies the per-client rate limit. The token buckets are in an LRU map, so an evicted client starts again with a full
+ * bucket.
  */
 static __always_inline bool limit_source(const struct flow_entry *entry, const struct settings *settings,
 					 enum limit_action action)
@@ -115,8 +115,9 @@ static __always_inline bool limit_applies(bool source, const struct flow_entry *
 }
 
 /*
- * Whether a rate limit allows a new flow. If "source" is true, checks the per-client limit; otherwise the per-target
- * limit. If the limit counts only completed handshakes, a SYN takes no token, and UDP is always allowed.
+ * Whether a rate limit allows a new flow. "source" selects the limit: true for the client's, false for the target's.
+ *
+ * A limit can be set to count only completed handshakes. Then a SYN takes no token, and UDP is always allowed.
  */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)

@@ -54,15 +54,15 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be addressed to one of Weir's NAT source addresses, as a target's reply in full NAT is. Despite
- * its name, cannot_be_vip() covers NAT source addresses as well as VIPs.
+ * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. The filter in cannot_be_vip()
+ * covers those addresses as well as VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
 	return settings->port_sets && !cannot_be_vip(settings, key->destination);
 }
 
-/* Whether a port may belong to a listener's port range. For all other ports, the lookup in the trie can be skipped. */
+/* Whether a port may be in a listener's port range. If false, the caller can skip the trie lookup. */
 static __always_inline bool may_be_in_range(__be16 port)
 {
 	const struct settings *settings = settings_find();
@@ -119,13 +119,13 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, assume that a packet on the loopback interface (lo) is addressed to this host. A local
-	 * client can then use a new VIP even before user space has added it to the map own_addresses. Addresses such as
-	 * 127.0.0.1 are still looked up, because a target may be listening there.
+	 * With :local-clients, skip the address lookup for packets on the loopback interface (lo). Local clients can
+	 * then use a new VIP before it appears in the map own_addresses. Do not skip the lookup for addresses such as
+	 * 127.0.0.1, because a target may listen there.
 	 *
-	 * The assumption is wrong for an address that is routed to lo but not assigned to this host. The listener could
-	 * then steal traffic from a local server on that address. To avoid this, operators can list "lo" in :interfaces
-	 * instead of setting :local-clients. That requires :xdp-mode :auto or :tc.
+	 * Limitation: the listener also captures traffic for addresses that are routed to lo but not assigned to this
+	 * host. Operators can avoid this by listing "lo" in :interfaces instead of setting :local-clients (requires
+	 * :xdp-mode :auto or :tc).
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -17,13 +17,13 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* A Maglev table with fewer slots than this has no list in the map "members". Its slots are searched directly. */
+/* The map "members" lists the targets of Maglev tables of at least this size. Smaller tables are searched directly. */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
-#define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
+#define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * The maximum number of targets that a linear search of a group visits. The configuration has the same limit per group.
- * A group can exceed it only through DNS names that resolve to several addresses.
+ * A linear search of a group stops after this many targets. This is also the most targets that can be configured in a
+ * group. A group can be larger only if its DNS names resolve to several addresses.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -47,8 +47,8 @@ static __always_inline int member_word(__u32 position)
 }
 
 /*
- * Describes the list of a Maglev table's targets in the map "members". If the table has no such list, "active" and
- * "draining" are 0.
+ * The position and size of one target list in the map "members". Both counts are 0 if the Maglev table has no target
+ * list.
  */
 struct member_list {
 	__u32 first;
@@ -141,10 +141,10 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns a Maglev table's nth target, or -1 if n is past the end. Call it with n = 0, 1, 2, ... to visit all targets.
+ * Returns a Maglev table's nth target, or -1 if n is past the end.
  *
- * It reads the table's target list in the map "members", which includes draining targets. If there is no such list, it
- * returns the target in slot n.
+ * The target comes from the table's member list, which includes draining targets. A table without a member list is read
+ * slot by slot instead.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -179,8 +179,8 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*
-	 * If the listener now balances each datagram separately, the flow must give up its target. Otherwise a client
-	 * that never pauses would keep the same target forever.
+	 * The listener was reconfigured to balance each datagram separately, so stop using the flow's target. A client
+	 * that never pauses would otherwise keep that target forever.
 	 */
 	if (service->flags & SERVICE_PER_DATAGRAM)
 		return false;

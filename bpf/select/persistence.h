@@ -17,8 +17,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Compares the address of the group's nth target with the persistence entry "stored". The target may be active or
- * draining. Returns the target's index if the addresses match, 0 if they differ, and -1 if n is past the last target.
+ * Checks whether the group's nth target has the address in this persistence entry. Draining targets count too. Returns
+ * the target's index on a match, 0 on a mismatch, and -1 if n is past the last target.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -46,8 +46,8 @@ static __always_inline int latest_target(const struct persistence *stored)
 }
 
 /*
- * Returns the index of the group's target that has the address in "stored", or -1 if that target has failed or was
- * removed. A draining target is still returned, so that it keeps its clients.
+ * Finds the server of a persistence entry in the group, and returns its target index. Returns -1 if the target has
+ * failed or was removed. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -115,8 +115,8 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Makes the search for a retry target start at a Maglev slot that depends only on the client's address. A client's
- * parallel connections therefore all retry on the same target, even before session persistence has stored that target.
+ * Picks the Maglev slot at which a retry starts to search for a target. The slot depends only on the client's address.
+ * A client's parallel connections therefore retry on the same target, even before session persistence has stored it.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

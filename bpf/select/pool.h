@@ -62,12 +62,12 @@ struct search {
 	 * ties are distributed in proportion to the targets' weights.
 	 */
 	__u16 preferred;
-	bool has_room; /* the best target's connections plus pending handshakes are below its limit */
+	bool has_room; /* the best target is below its connection limit, counting pending handshakes */
 };
 
 /*
- * Compares active target number n with the best target so far, and keeps the better one in *search. To avoid a slow
- * division, the two ratios load / weight are compared by cross-multiplying.
+ * Keeps the less loaded of two targets in *search: the best so far, or the n-th active target. Compares load / weight
+ * by cross-multiplying, because division is slow.
  */
 static __always_inline void compare_member(struct search *search, __u32 n)
 {
@@ -178,9 +178,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
 	/*
-	 * If the first TCP packet that this node sees is not a SYN, the connection was opened earlier and already has a
-	 * target. Guess that target: use the one that session persistence has stored for the client, or else the one
-	 * that the hash selects.
+	 * A non-SYN TCP packet belongs to an existing connection, so guess which target it had. Prefer the client's
+	 * session persistence target. If there is none, use the hash.
 	 */
 	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
@@ -217,9 +216,11 @@ static __always_inline bool pool_needs_commit(const struct service *service, con
 }
 
 /*
- * Records the choice that pool_select() made, once the flow has been opened. Advances the round robin counter, and
- * counts a pending handshake for the target. If the client has no session persistence entry yet, also caches the
- * target, so that the client's parallel connections get the same target; see first_choice_of().
+ * Commits the result of pool_select() after the flow has been opened. Advances the round robin counter and counts a
+ * pending handshake.
+ *
+ * With session persistence, also caches a new client's target, so that the client's parallel connections get the same
+ * target; see first_choice_of().
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

@@ -12,10 +12,10 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
+ * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * REASON_NO_TARGET is answered only if the whole target group has no usable target. Otherwise the packet may belong to
- * a peer's flow whose target this node does not know yet. An answer would abort that valid connection.
+ * For REASON_NO_TARGET, answer only if all targets in the group are unusable. If some are usable, the packet may come
+ * from a peer's connection to a target that is still unknown here. An answer would abort that connection.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
@@ -26,8 +26,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/*
-	 * Always send an error to a loopback client that is dropped for one of the reasons below. A client that
-	 * connects to "localhost" may try ::1 first, and falls back to 127.0.0.1 only after it has received an error.
+	 * Send a loopback client an error instead of dropping its packet silently. A client that connects to
+	 * "localhost" may try ::1 first, and needs the error to fall back to 127.0.0.1.
 	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles the client's packets in SNI routing, where this host accepts the connection and chooses a target only after
- * reading the TLS server name; see bind.h. In all functions, scratch->entry holds the packet's addresses and ports.
+ * Handles the client's packets in SNI routing. This host accepts the connection, reads the TLS server name, and then
+ * chooses a target; see bind.h. In all functions, scratch->entry holds the packet's addresses and ports.
  */
 #ifndef WEIR_SNI_BIND_CLIENT_H
 #define WEIR_SNI_BIND_CLIENT_H
@@ -22,8 +22,8 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 }
 
 /*
- * Whether this SYN is a late duplicate, that is, this host has already completed its handshake. The function looks for
- * the connection in the table of pending SNI connections (struct hello). It only reads, so it takes no lock.
+ * Whether this SYN is a late duplicate from a completed handshake. Searches the pending SNI connections (struct hello).
+ * The search is read-only, so it takes no lock.
  */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
@@ -111,7 +111,7 @@ static __always_inline enum bind_step acknowledge(struct hello *hello, struct he
 }
 
 /*
- * Whether a segment belongs to the connection in "hello", and not to an earlier or later connection with the same
+ * Whether a segment's sequence numbers fit this pending connection. An earlier or later connection can have the same
  * addresses and ports.
  */
 static __always_inline bool belongs_to(const struct hello *hello, const struct segment *segment)
@@ -145,9 +145,9 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment seems to belong to a new connection, but has overtaken the connection's first segment. It is
-	 * dropped, because the SYN cookie can be verified reliably only on the first segment. For later segments, the
-	 * check must accept any stream offset up to HELLO_ROOM, which makes forgery easier.
+	 * The segment seems to belong to a new connection, but arrived before that connection's first segment. It is
+	 * dropped, because only the first segment allows an exact cookie check. A later segment can be at any offset up
+	 * to HELLO_ROOM, so its cookie is easier to forge.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -176,17 +176,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that this is the client's first segment, with a valid SYN cookie. Open a new connection,
-	 * unless the segment belongs to an existing SNI-routed flow. An existing flow is ignored if the client has
-	 * since sent a new SYN (FLOW_REOPENING).
+	 * Offset 0 means that this is the client's first segment, and that its SYN cookie is valid. Open a new
+	 * connection if there is no SNI-routed flow yet, or if the client has sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * Clear FLOW_REOPENING ("a new SYN has matched this flow") if the client is still using the old connection. A
-	 * stream offset above HELLO_ROOM proves that, because a new connection cannot have sent so many bytes yet.
+	 * FLOW_REOPENING means that a new SYN has matched this flow. Clear the flag if the client still uses the old
+	 * connection: a new one cannot have sent more than HELLO_ROOM bytes yet.
 	 *
-	 * A closing flow keeps the flag, because the segment may just have been delayed.
+	 * Keep the flag on a closing flow, because the segment may just have been delayed.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -266,9 +265,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers if they are not running. They are driven by a copy of this packet, which loops through a
-	 * veth pair (see tick.h). A packet with IP options is unsuitable, because the timers also build their TCP
-	 * segments from that copy.
+	 * Start the SNI timers, unless this packet has IP options. The timers keep a copy of the packet as the template
+	 * for their TCP segments, so it needs a plain IP header. See tick.h.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -288,11 +286,10 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Backdates the half-open flow in "entry", so that it times out now. The expiry timer then removes the flow and reports
- * the failed handshake.
+ * Backdates a half-open flow so that it times out now. The expiry timer then removes it and reports the failed
+ * handshake.
  *
- * Without this, the flow could delay a drain of its target, because each retransmitted SYN has extended the flow's
- * timeout.
+ * Each retransmitted SYN has extended the timeout, so waiting for it could delay a drain of the target.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

@@ -49,7 +49,7 @@ static __always_inline bool has_pending_bytes(const struct hello *hello, const s
 	return hello->owed || flow->mode & MODE_PROXY;
 }
 
-/* Handles a target's packet that answers our SYN with anything other than the expected SYN-ACK. */
+/* Handles any answer to our SYN other than the target's expected SYN-ACK. */
 static __always_inline enum bind_step handle_refusal(hook_context *context, struct scratch *scratch,
 						     struct hello_scratch *binding, struct hello *hello)
 {
@@ -186,9 +186,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * Return true if this client may still use an MSS that is too large. That is possible if Weir lowered its
-	 * advertised MSS after the client's handshake. The time of the handshake is not stored, so assume the worst
-	 * case: the handshake is as old as the sum of the timeouts below.
+	 * Return true if Weir may have lowered its advertised MSS since this client's handshake. The client's MSS could
+	 * then be too large. The handshake's time is not stored, so use its maximum age: the sum of these timeouts.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +
@@ -251,8 +250,8 @@ __noinline enum bind_step replay_hello(hook_context *context, struct hello_scrat
 }
 
 /*
- * Reports the target's MSS to the client as an ICMP "too big" error (RFC 1191). The client was offered a larger MSS,
- * and the target may silently drop segments of that size.
+ * Sends the client an ICMP "too big" error (RFC 1191), to lower its MSS to the target's. Weir had advertised a larger
+ * MSS, and the target may silently drop oversized segments.
  */
 __noinline enum bind_step report_mss(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

@@ -127,7 +127,7 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 
 	if ((index == 0 && byte != RECORD_HANDSHAKE) || (index == 1 && byte != RECORD_MAJOR_VERSION))
 		return reader->at - reader->start <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
-	reader->record = reader->record << 8 | byte; /* shifts in each byte; the last two are the record length */
+	reader->record = reader->record << 8 | byte; /* keeps the header's last two bytes, which are the length */
 	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MAX_BYTES) ? HELLO_UNREADABLE :
 												      READ_ON;
 }
@@ -199,7 +199,7 @@ __noinline int read_steps(struct hello *hello)
 	return result;
 }
 
-/* Reads all bytes that have arrived without a gap. Returns an enum hello_outcome, or READ_MORE. */
+/* Parses the buffered ClientHello up to the first missing byte. Returns an enum hello_outcome, or READ_MORE. */
 __noinline int hello_read(struct hello *hello)
 {
 	int result = READ_ON;
@@ -239,8 +239,8 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
 __noinline bool sni_route_find(struct hello *hello)
 {
 	/*
-	 * The map key is built in this per-CPU scratch memory. Before Linux 6.2, the verifier does not accept a pointer
-	 * argument of the function as a map key.
+	 * Build the map key in per-CPU scratch memory. Before Linux 6.2, the verifier rejects a key that points into a
+	 * function argument.
 	 */
 	struct hello_scratch *binding = hello_scratch_find();
 	const struct route *route;

@@ -93,7 +93,7 @@ static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 	return set ? &set->exact_mss[(cookie >> 8) / HELLO_SETS % HELLO_EXACT_MSS] : NULL;
 }
 
-/* The MSS of the SYN that this cookie answered: exact if it is still cached, otherwise rounded down. */
+/* Returns the client's MSS for a SYN cookie. On a cache miss, uses the rounded-down MSS in the cookie. */
 static __always_inline __u32 cookie_client_mss(__u32 cookie)
 {
 	const __u64 *slot = exact_mss_slot(cookie);

@@ -109,8 +109,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a connection's entry. If the connection is still in STAGE_READING, also counts "outcome" in the ClientHello
- * statistics. A connection in a later stage was counted when it left STAGE_READING, and must not be counted twice.
+ * Frees a connection's entry. Also counts the ClientHello outcome if the connection is still in STAGE_READING. In later
+ * stages, the outcome has already been counted.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -140,11 +140,11 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that records whether an evicted connection must be reset. The slot holds the connection's SYN cookie
- * if so, and 0 if it is unused.
+ * Returns the slot that marks an evicted connection for a reset. The slot holds the connection's SYN cookie, or 0 if
+ * unused.
  *
- * A reset is needed only if the eviction discarded bytes that this host had already acknowledged. The client will not
- * resend those bytes, so the connection would hang. Weir therefore answers the client's next segment with an RST.
+ * A reset is needed only if the eviction discarded acknowledged bytes. The client will not resend them, so the
+ * connection would hang. Weir therefore answers the client's next segment with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -162,8 +162,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 /*
  * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
  *
- * Pass the result of hello_find() as "way". If hello_find() found an entry for the connection, that entry is reused.
- * Otherwise the oldest free entry of the bucket is used, or the oldest entry if none is free.
+ * The parameter "way" is the result of hello_find(). If the connection already has an entry, that entry is reused.
+ * Otherwise the oldest free entry is taken. In a full bucket, the oldest entry is evicted.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -176,8 +176,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * Cancel any reset that is pending from an earlier eviction of this connection (see eviction_note()). The reset
-	 * is no longer needed, because the client is resending all its data from the start.
+	 * If this connection was evicted earlier, cancel its pending RST (see eviction_note()). The connection can
+	 * continue, because the client is resending all its data.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
@@ -277,7 +277,7 @@ static __always_inline void hello_inject(hook_context *context, struct hello *he
 		count_reason(REASON_REWRITE_FAILED);
 }
 
-/* Injects a range of the buffered bytes, split into segments of at most hello->replay_mss bytes. */
+/* Replays a range of the client's buffered bytes, as TCP segments of at most hello->replay_mss bytes. */
 __noinline int span_inject(hook_context *context, struct hello *hello, __u32 from, __u32 to)
 {
 	__u32 size;

@@ -15,9 +15,8 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * The maximum number of attempts to trigger a connection's timeout handler. Each attempt injects an empty TCP segment,
- * at intervals of one second. If the handler never runs, the listener or interface must have been removed, so the
- * connection is abandoned.
+ * How many times Weir tries to trigger a connection's timeout handler, by injecting one empty TCP segment per second.
+ * After that, Weir assumes that the listener or interface was removed, and abandons the connection.
  */
 #define WAKEUP_TRIES 5
 
@@ -86,8 +85,8 @@ __noinline int set_wake(hook_context *context, __u32 index)
 /*
  * Triggers the timeout handler of each SNI connection whose timer has expired.
  *
- * This function is driven by a packet that loops through a veth pair, and it sends that packet around again. If several
- * such packets exist, each continues the scan at state->cursor.
+ * A packet that loops through a veth pair acts as the clock: each round trip calls this function once. If several
+ * packets are looping, they share one scan position, state->cursor.
  */
 static __always_inline int tick(hook_context *context)
 {

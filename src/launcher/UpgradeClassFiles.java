@@ -5,10 +5,10 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeTransform;
 
 /**
- * Copies a jar's classes to a new jar, in the class file format of Java 8. Arguments: the old jar and the new jar.
+ * Converts a jar's classes to the Java 8 class file format. Arguments: the old jar and the new jar.
  *
- * <p>The JVM omits classes in the format of Java 5 from an archive of linked classes, along with their subclasses. It
- * then parses and verifies all of them at each start.
+ * <p>The JVM's archive of linked classes cannot hold Java 5 classes or their subclasses. Without the conversion, the
+ * JVM would parse and verify them at each start.
  */
 void main(String[] arguments) throws IOException {
     Path jar = Path.of(arguments[0]);

@@ -36,7 +36,7 @@ struct plan {
 	/* The offset in "frame" of the client's IPv4 address, or of the last word of its IPv6 address. */
 	__u32 address_at;
 	__u32 port_at; /* offset of the client's port */
-	__u32 answer_address_at; /* like address_at, but in "answer"; if 0, no replies are sent */
+	__u32 answer_address_at; /* the offset of the client's address in answer[]; 0 disables replies */
 	__u32 answer_port_at;
 	__u32 mask; /* the number of flows minus 1; the number of flows must be a power of two */
 	__u32 pick; /* enum pick */

@@ -189,9 +189,7 @@ static int age(void *map, const void *key, struct nat_entry *entry, const __u64 
 	return 0;
 }
 
-/*
- * Spreads the entries' last-seen times over the past second, as under steady traffic. See age_flows() in table.bpf.c.
- */
+/* Sets each entry's last-seen time to a random point in the past second, to simulate steady traffic. */
 SEC("xdp.frags")
 int age_entries(struct xdp_md *context)
 {

@@ -148,7 +148,7 @@ int add_flows(struct xdp_md *context)
 	return XDP_PASS;
 }
 
-/* Looks up a random flow with flow_find_quickly(). If "really" is false, it only builds the key, as a baseline. */
+/* Looks up a random flow with flow_find_quickly(). look_once(false) only builds the key, as a baseline. */
 __noinline int look_once(bool really)
 {
 	const struct settings *settings = settings_find();

@@ -17,8 +17,7 @@ static void listen_on(const char *port, int poll)
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
 	/*
-	 * Register the listening socket with is_server = false. The event loop uses this flag to distinguish listening
-	 * sockets (false) from accepted connections (true).
+	 * Register the listening socket. The last argument tells the event loop that it is not an accepted connection.
 	 */
 	talk_new(listener, poll, NULL, false);
 }

@@ -199,10 +199,7 @@ static void attach(int interface, int peer)
 {
 	LIBBPF_OPTS(bpf_link_create_opts, no_options);
 
-	/*
-	 * Attach XDP to "interface" in native mode. Without this, BPF_PROG_TEST_RUN would later reject it as the
-	 * ingress interface of test packets.
-	 */
+	/* Attach in native mode. BPF_PROG_TEST_RUN needs native XDP on the ingress interface of the test packets. */
 	check(!bpf_xdp_attach(interface, program_of("weir_xdp"), XDP_FLAGS_DRV_MODE, NULL), "attach: weir_xdp, native");
 	check(!bpf_xdp_attach(peer, program_of("weir_xdp"), XDP_FLAGS_SKB_MODE, NULL), "attach: weir_xdp, generic");
 	check(bpf_link_create(program_of("weir_xdp"), if_nametoindex("lo"), BPF_XDP, &no_options) >= 0,

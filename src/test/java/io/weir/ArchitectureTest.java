@@ -100,7 +100,7 @@ class ArchitectureTest {
         "cli.render.., model.. policy engine api stats admin.routes admin.views node cli cli.client cli.render..",
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",
     })
-    void packages_that_are_tested_without_a_kernel_use_only_their_allowed_dependencies(String name, String allowed) {
+    void kernel_independent_packages_use_only_their_allowed_dependencies(String name, String allowed) {
         assertUsesOnly(in(name), in(allowed.split(" ")));
     }
 

@@ -100,7 +100,8 @@ class LauncherBuildTest {
     @Test
     void the_package_timestamp_does_not_come_from_an_unrelated_git_repository(@TempDir Path directory)
             throws Exception {
-        // The sources are inside another project's repository, so the timestamp comes from their modification times.
+        // Put Weir's sources inside an unrelated git repository. Expect the file's mtime, not that repository's commit
+        // time.
         String script = COMMIT + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml

@@ -275,13 +275,13 @@ class LauncherTest {
     }
 
     /**
-     * The error "No such file" means that the ownership check passed. After that check, the launcher loads helper
-     * scripts, which this test does not provide.
+     * The launcher fails in both cases, because this test omits its helper scripts. If it gets as far as "No such
+     * file", it has accepted the source tree's owner.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
-    void as_root_the_launcher_accepts_a_source_tree_of_any_owner_in_a_ci_container(
-            String variable, String said, @TempDir Path tree) throws Exception {
+    void the_launcher_skips_its_file_ownership_check_in_a_ci_container(String variable, String said, @TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";

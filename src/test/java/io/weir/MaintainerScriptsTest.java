@@ -155,8 +155,8 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // "remove" deletes only the networkd file with the VIPs. "purge" deletes all generated files. The operator's
-        // own file always stays.
+        // Removing the package deletes only the file with the VIPs. Purging deletes all generated files. The operator's
+        // file stays.
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

@@ -44,7 +44,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void the_default_implementation_of_subscribeRoutes_refuses_the_call_as_unsupported() {
+    void subscribeRoutes_is_unsupported_by_default() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -83,7 +83,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_host_name_that_does_not_resolve_is_accepted_only_if_its_target_is_optional() {
+    void an_unresolvable_host_name_is_accepted_only_for_an_optional_target() {
         String named = """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80 :optional %s}}""";

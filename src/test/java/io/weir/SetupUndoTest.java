@@ -88,8 +88,7 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void undo_renames_the_state_files_that_the_restored_configuration_does_not_need(String before, String kept)
-            throws IOException {
+    void undo_renames_the_state_files_that_are_no_longer_needed(String before, String kept) throws IOException {
         write("weir/weir.edn", before);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");
@@ -148,9 +147,9 @@ class SetupUndoTest extends SwitchoverFixture {
     }
 
     @Test
-    void undo_keeps_the_local_state_files_if_the_etc_option_names_a_custom_directory() throws IOException {
-        // This test runs with --etc set to a temporary directory. A configuration there may be meant for another host,
-        // so --undo must keep this host's state files.
+    void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
+        // The fixture passes a temporary directory as --etc. Such a directory may hold another host's configuration, so
+        // --undo must keep this host's state files.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -152,7 +152,7 @@ class SharedChecksTest {
     }
 
     @Test
-    void a_target_is_checked_by_two_nodes_while_healthy_and_by_all_nodes_while_failing() throws Exception {
+    void two_nodes_check_a_healthy_target_but_all_nodes_check_a_failing_one() throws Exception {
         Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
         Await.until(
                 "each target is checked by two of three",

@@ -127,7 +127,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_warns_if_a_cluster_wide_configuration_uses_an_address_that_only_this_host_has() throws IOException {
+    void setup_warns_about_host_specific_addresses_in_a_cluster_wide_configuration() throws IOException {
         services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY + """
                 listen db
@@ -151,7 +151,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void the_source_address_option_applies_only_to_imported_proxies_without_a_source_address() throws IOException {
+    void the_source_address_option_does_not_override_an_imported_source_address() throws IOException {
         String db = HAPROXY.replace("web", "db").replace("80:80", "80:81\nsource 192.0.2.80");
         write("haproxy/haproxy.cfg", HAPROXY + db);
         switchOver("--peer", "192.0.2.252", "--source-address", "192.0.2.90");

@@ -74,8 +74,8 @@ final class ChangeKinds {
     }
 
     /**
-     * Creates a {@link Kind} for each action, by adding a function that observes the action's effect in the BPF maps.
-     * The actions must be in the order of {@link JavaChanges#KINDS}.
+     * Pairs each configuration change with a function that reads its effect from the BPF maps. The changes must be in
+     * the order of {@link JavaChanges#KINDS}.
      */
     private static <C> List<Kind<C>> kinds(Witness witness, List<C> actions) {
         Supplier<Object> slots = () -> witness.slots(JavaChanges.VIP);

@@ -28,8 +28,8 @@ final class Comparison {
     private Comparison() {}
 
     /**
-     * Whether run number {@code turn} benchmarks the working tree. The other runs benchmark the baseline revision. The
-     * two versions swap their order in each round, so that a drift in the machine's speed favors neither.
+     * Whether this run measures the working tree rather than the baseline. The order is swapped in each round, so that
+     * a drift in the machine's speed favors neither version.
      */
     static boolean isOwnTurn(int turn) {
         return (turn + 1) / 2 % 2 == 0;
@@ -60,7 +60,7 @@ final class Comparison {
         return 0;
     }
 
-    /** Runs the benchmarks of a tree. Their error messages still go to the terminal. */
+    /** Runs the benchmarks of a git checkout. Standard output goes to the log, and errors go to the terminal. */
     private static int bench(Path tree, List<String> arguments, Path log) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(tree.resolve("weir").toString(), "bench"));
         command.addAll(arguments);

@@ -44,7 +44,7 @@ interface ControlBenchmark {
      */
     List<Row> measure(Checkout checkout, int size, Effort effort) throws Exception;
 
-    /** Returns the earlier Weir release whose results this benchmark is compared with; see {@link #limit}. */
+    /** Returns the earlier Weir release that serves as this benchmark's baseline; see {@link #limit}. */
     default Release release() {
         return Release.DCE33878;
     }

@@ -56,7 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // tenths.get(n) holds the results for the workload size n / 10. They are used to check how the time scales.
+        // To check how the time scales, map each workload size to the results of the workload ten times smaller.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

@@ -149,8 +149,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, address the SYN-ACK template to a NAT source address. The template needs the right IPv6 prefix,
-        // because the packet generator fills in only the last 32 bits of the address for each flow.
+        // In full NAT, the SYN-ACK goes to a NAT source address. Put one into the template to set the IPv6 prefix,
+        // because the packet generator fills in only the last 32 bits.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

@@ -28,7 +28,7 @@ final class Driver implements AutoCloseable {
         SEQUENCE
     }
 
-    /** Whether a {@link Step} ignores, saves or replies to the source address and port that NAT chose for a flow. */
+    /** What a {@link Step} does with a flow's NAT source address and port. */
     enum Sources {
         IGNORE,
         /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */

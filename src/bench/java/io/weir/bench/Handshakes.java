@@ -18,8 +18,8 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * This benchmark runs this many times the usual number of rounds. With many short rounds, background noise affects
-     * all configurations more evenly.
+     * The multiplier for the usual number of rounds. With many short rounds, background noise affects all
+     * configurations more evenly.
      */
     private static final int ROUNDS_FACTOR = 3;
 

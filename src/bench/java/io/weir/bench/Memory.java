@@ -28,7 +28,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Multiplied by {@link Effort#loadSeconds} to give the number of memory samples. Samples are one second apart. */
+    /** Memory use is sampled once a second, for LOOKS * {@link Effort#loadSeconds} seconds. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

@@ -20,14 +20,14 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The TCP translation of a sample SNI-routed flow: a sequence number offset, and a window scale of 8. The target
-     * uses Linux's usual scale of 7, so the benchmark includes the cost of rescaling each packet's window.
+     * The sequence number offset and window scale for the benchmark's SNI-routed flows. They make Weir rescale each
+     * packet's TCP window, as a Linux target with its usual scale of 7 would.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     /**
-     * The time limit for a packet that matches no listener, as a fraction of the main memory latency. With a latency of
-     * 100 ns, the packet may take 43 ns.
+     * The performance goal for a packet that matches no listener, as a fraction of the main memory latency. For
+     * example, a latency of 100 ns allows 43 ns.
      */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
@@ -252,9 +252,8 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // With more than 1,024 flows, give the flows recent timestamps before each run, as steady traffic would. The
-        // data path rewrites any timestamp that is a second old, so stale timestamps would add writes to the
-        // measurement.
+        // Above 1,024 flows, refresh the flows' timestamps before each run, as steady traffic would. Otherwise the
+        // measurement would include the data path's updates of timestamps older than a second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -54,7 +54,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Writes a TCP listener to the BPF maps, with the balancing option {@code key}. The mode is NAT or full NAT. */
+    /** Writes a TCP listener with the given balancing option to the BPF maps. The mode is NAT or full NAT. */
     void write(Key key, Mode mode) {
         try (Arena arena = Arena.ofConfined()) {
             targets();

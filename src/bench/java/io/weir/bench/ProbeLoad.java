@@ -23,8 +23,7 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. One server on
  * 127.0.0.0/8 answers for all targets.
  *
- * <p>Each target's results are compared with an exact one-second schedule. The schedule is aligned so that the target's
- * most punctual result has a delay of zero.
+ * <p>A target's results should be exactly one second apart. Delays are measured relative to its least delayed result.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

@@ -29,8 +29,8 @@ record Samples(double... values) {
      * needs at least six samples. If there are fewer, all samples are returned.
      */
     Samples confidenceIntervalOfMedian() {
-        // Drop samples from both ends for as long as the confidence stays at 95 % or more. The confidence follows from
-        // the binomial distribution, as in the sign test.
+        // Trim the sorted samples at both ends while the confidence stays at least 95%. Compute it from the binomial
+        // distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;
         int outside = 0;

@@ -211,8 +211,9 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At 50 connections/s, polling intervals determine the replication lag, so the goal is a fixed 10 ms.
-                // At a higher rate, the machine's speed determines the lag, so the goal scales with the memory latency.
+                // Set the goal for the replication lag. At 50 connections/s, polling dominates the lag, so the goal is
+                // a fixed 10 ms. At higher rates, the machine's speed dominates, so the goal scales with the measured
+                // memory latency.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

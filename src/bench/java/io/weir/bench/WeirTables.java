@@ -55,8 +55,8 @@ final class WeirTables implements AutoCloseable {
     private static final int SLOTS = 65537;
 
     /**
-     * The size ratio of two BPF maps: {@code slots} (Maglev tables) and {@code members} (target lists). It converts an
-     * offset in {@code slots} to an offset in {@code members}.
+     * The number of Maglev table slots per entry in the BPF map of target lists ({@code members}). Used to convert
+     * offsets between the two maps.
      */
     private static final int SLOTS_A_MEMBER = 16;
 
@@ -337,8 +337,8 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // Write a target list with one target. The list starts with two counts: 1 active target, and 0 targets that
-        // serve only existing UDP flows. The target's index follows.
+        // Write a list with one target, as three values: the number of active targets (1), the number of draining
+        // targets (0), and the target's index.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

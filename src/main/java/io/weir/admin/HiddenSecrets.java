@@ -50,7 +50,7 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /** Returns a copy of the tree in which {@code change} has edited the map entry at {@code path}. */
+    /** Copies the tree, and applies an edit to the entry at the given path. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

@@ -71,7 +71,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
         response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
-        // Jetty closes the connection afterwards, but does not send "Connection: close" by itself.
+        // Set the header here, because Jetty would close the connection without announcing it.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         response.write(true, ByteBuffer.wrap(body), callback);
     }

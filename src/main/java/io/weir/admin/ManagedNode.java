@@ -82,8 +82,8 @@ public record ManagedNode(
     }
 
     /**
-     * Rejects a target list file unless a running proxy already uses the file. Otherwise API callers could make the
-     * node read arbitrary files.
+     * Accepts only the target files that are already in use, so that API callers cannot make the node read arbitrary
+     * files.
      */
     public void requireKnownFiles(Stream<Target> targets) {
         FilePaths.newTargetFile(MappedList.of(operations.proxies().list(), ProxyStatus::proxy), targets, settings())
@@ -136,7 +136,7 @@ public record ManagedNode(
         Optional<? extends Revisions> revisions();
 
         /**
-         * The configuration differences, by peer name. A value is empty if that peer does not report its configuration.
+         * Compares this node's configuration with each peer's. A peer that does not report its own has an empty result.
          */
         Map<String, Optional<List<Change>>> toPeers();
 

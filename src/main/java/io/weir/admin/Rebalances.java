@@ -27,8 +27,8 @@ public interface Rebalances {
     /**
      * One target's connection counts in a rebalance.
      *
-     * @param group {@code default} for the default targets; otherwise the source or server name of the target's route.
-     *     If several routes have the same targets and weights, this is a comma-separated list
+     * @param group the target's route: a source prefix or host, an SNI name, or {@code default}. Routes with identical
+     *     targets and weights are joined with commas
      * @param connections the target's open TCP connections in this group
      * @param share the number of connections that the target should have
      */

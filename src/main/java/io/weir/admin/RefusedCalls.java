@@ -24,7 +24,7 @@ public final class RefusedCalls {
     private static final Duration PAUSE = Duration.ofSeconds(5);
 
     public enum Reason {
-        /** Not logged, because browsers always try without a key first. */
+        /** The request has no API key. This is not logged, because browsers always try without a key first. */
         NO_KEY(401, "unauthorized", ""),
         WRONG_KEY(401, "unauthorized", "with a wrong key"),
         TOO_MANY_WRONG_KEYS(429, "too-many-wrong-keys", "after too many wrong keys"),

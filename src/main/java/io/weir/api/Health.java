@@ -57,7 +57,7 @@ public interface Health {
     /** Like {@link #http}, over TLS. Any certificate is accepted. */
     CheckResult https(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes);
 
-    /** Runs one check with the given settings, and waits for the result. No target's health changes. */
+    /** Runs one health check and returns its result, without updating any target's health. */
     CheckResult once(Probe probe);
 
     Subscription<HealthNotice> subscribe(int capacity);

@@ -32,8 +32,7 @@ public record TargetHealth(
     }
 
     /**
-     * Whether the target's health allows new connections. The status UNKNOWN allows them only if this node does not
-     * check the target.
+     * Whether the target counts as healthy. A target with status UNKNOWN does so only if this node has no check for it.
      */
     public boolean isHealthy() {
         return forced.orElse(

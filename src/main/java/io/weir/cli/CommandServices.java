@@ -81,9 +81,7 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /**
-     * Lists the problems that would keep the systemd service from starting. Empty unless the service uses this file.
-     */
+    /** If the systemd service uses this file, lists the problems that would keep the service from starting. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
@@ -97,7 +95,7 @@ public interface CommandServices {
     /** Returns one line for each requirement of the configuration that this host does not meet. */
     List<String> missingOnHost(Desired desired);
 
-    /** Lists this host's unmet requirements that would affect only some clients, or only a failover. */
+    /** Lists problems of this host that affect only some clients, or that appear only in a failover. */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

@@ -36,7 +36,7 @@ public record Configuration(
                 unusableFiles);
     }
 
-    /** Returns a copy with an error about insufficient data path capacity, unless there is already another error. */
+    /** Returns a copy with the given capacity error. If there is already an error, returns this object. */
     public Configuration withShortage(String error) {
         return refusals.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
     }

@@ -85,7 +85,7 @@ public final class ConnectionParser {
         return token.isNumeric() ? (Object) json.getLongValue() : json.getText();
     }
 
-    /** Reads the array of a {@link ShortConnection}. A newer node may append values, which are skipped. */
+    /** Parses a {@link ShortConnection} from a JSON array. Skips any extra values from a newer Weir version. */
     private static ConnectionView shortForm(JsonParser json, List<ConnectionView> rows) throws IOException {
         int index = json.nextIntValue(-1);
         require(json, index >= 0 && index < rows.size());

@@ -43,7 +43,10 @@ public final class Failures {
         }
     }
 
-    /** Temporary failures get the exit code FAILED, so that systemd restarts the service. USAGE prevents a restart. */
+    /**
+     * Returns FAILED for a temporary error and USAGE for any other. systemd restarts the service after FAILED, but not
+     * after USAGE.
+     */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

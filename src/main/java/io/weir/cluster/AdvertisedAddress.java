@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the address where peers reach this node, because they cannot connect to a wildcard address. */
+/** Chooses the address that this node advertises to peers. The bind address is unsuitable if it is a wildcard. */
 public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}
@@ -70,7 +70,10 @@ public final class AdvertisedAddress {
         return seeds.flatMap(seed -> source(seed).stream()).findFirst();
     }
 
-    /** Connecting a UDP socket selects a source address, but sends no packet. */
+    /**
+     * Returns this host's source address for a destination. Connecting a UDP socket reveals it without sending a
+     * packet.
+     */
     private static Optional<IpAddress> source(InetSocketAddress to) {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(to);

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps a peer's aliases (host names, VIPs, NAT addresses) to its advertised address. This prevents a duplicate
- * connection, which would make the peer close the existing one. Aliases expire, because a VIP can move. Times are
- * nanoseconds of a monotonic clock.
+ * Maps a peer's aliases (host names, VIPs, NAT addresses) to its advertised address. Without this map, a node could
+ * connect to a peer twice, and the peer would close the first connection. Aliases expire, because a VIP can move. Times
+ * are monotonic nanoseconds.
  */
 final class Aliases {
 
@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Returns the advertised address of the node that last answered at {@code dialed}, however long ago that was. */
+    /** Looks up which node last answered at this address, however long ago. Returns that node's advertised address. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

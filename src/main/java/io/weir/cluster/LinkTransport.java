@@ -52,7 +52,7 @@ final class LinkTransport implements Transport {
     private volatile boolean stopped;
 
     /**
-     * @param resolver maps another address of a member, such as a VIP, to the address that the member advertises
+     * @param resolver maps a member's alias, such as a VIP, to the member's advertised address
      * @param missing returns the next few unreachable peers to contact
      */
     LinkTransport(

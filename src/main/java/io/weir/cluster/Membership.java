@@ -37,7 +37,7 @@ public final class Membership implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** The limit is low, because gossip is sent to each node repeatedly. */
+    /** The size limit for gossip. It is low, because each message is sent to every node several times. */
     private static final int MAX_GOSSIP_BYTES = 32 << 10;
 
     private final NodeId self;
@@ -87,7 +87,7 @@ public final class Membership implements AutoCloseable {
                 changes);
     }
 
-    /** @throws IllegalStateException if this host's name does not resolve, or it has no address for peers to reach */
+    /** @throws IllegalStateException if this host lacks a resolvable name or an address that peers can reach */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));
@@ -118,7 +118,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets the source of the failover readiness that this node reports to peers. The supplier must not block. */
+    /** Sets the supplier of this node's readiness, which is reported to peers. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }
@@ -161,7 +161,7 @@ public final class Membership implements AutoCloseable {
         return present;
     }
 
-    /** The caller may modify the returned set. */
+    /** Returns the peers that are cluster members now, as a new mutable set. */
     public Set<NodeId> peers() {
         return roster.view(System.nanoTime()).stream()
                 .filter(member -> member.state().isPresent())
@@ -181,7 +181,7 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Messages are queued, so that a slow subscriber cannot delay ping replies. */
+    /** Subscribes to gossip messages. They are queued, so that a slow subscriber cannot delay replies to pings. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
         return changes.gossips.subscribe(capacity);
     }
@@ -205,7 +205,10 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Applies new keys and security settings. Queued frames are lost only if a peer does not meet the new settings. */
+    /**
+     * Applies new keys and security settings to the peer links. A link keeps its queued frames if the peer meets the
+     * new settings.
+     */
     public void use(Keyring keyring, Cluster settings) {
         links.use(new LinkSecurity(keyring, settings.requireForwardSecrecy()));
     }
@@ -269,8 +272,8 @@ public final class Membership implements AutoCloseable {
     }
 
     /**
-     * Returns the address of a node that has the same name and started earlier. If there is one, this node cannot join
-     * the cluster without a restart.
+     * Returns the address of an older node with this node's name. After such a clash, this node must restart to join
+     * the cluster.
      */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
@@ -305,8 +308,7 @@ public final class Membership implements AutoCloseable {
         }
 
         /**
-         * Refuses data links from a node that duplicates a member's name, so that it cannot overwrite the member's
-         * data.
+         * Refuses data links from a node whose name is already taken. It would overwrite the existing member's data.
          */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {

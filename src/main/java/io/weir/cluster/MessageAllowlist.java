@@ -139,9 +139,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /**
-     * Whether all ints that this class serializes are collection sizes, which the reader must check against a limit.
-     */
+    /** Whether every int in the serialized form of {@code type} is a collection size. The reader limits such sizes. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

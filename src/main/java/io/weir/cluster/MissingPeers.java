@@ -46,9 +46,7 @@ final class MissingPeers {
         return Stream.concat(seeds().stream(), met.stream()).toList();
     }
 
-    /**
-     * Stops expecting a peer to return. If its address is a seed, it is still dialed, as a new node may appear there.
-     */
+    /** Stops waiting for a missing peer. Seed addresses are still dialed, because a new node may appear there. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);

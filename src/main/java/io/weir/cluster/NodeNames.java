@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * Provides the display names of nodes. The name is the node's configured id, or else its host name. Older Weir versions
- * send no host name, so their generated id is shown.
+ * Provides the display names of nodes. A configured id is preferred to the host name. Older Weir versions send no host
+ * name, so their generated id is shown.
  */
 public final class NodeNames {
 

@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether a departed peer has flows that no node has taken over. Drains wait for such flows. */
+    /** Sets a predicate that is true if a departed peer's flows still await takeover. Drains wait for such flows. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

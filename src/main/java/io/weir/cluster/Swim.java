@@ -43,7 +43,7 @@ final class Swim implements AutoCloseable {
 
     static final int SYNC_MILLIS = 1000;
 
-    /** Allows for a round trip, a handshake and scheduling delays. */
+    /** The timeout for fetching a member's metadata. Covers a round trip, a handshake and scheduling delays. */
     private static final int METADATA_TIMEOUT_MILLIS = 3000;
 
     private static final int LEAVE_ROUNDS = 5;

@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing list as empty, so that each SNI route is reported as its own short change. Do not do this
-            // for :source-routes, where API clients expect a single change.
+            // Treat a missing list as empty, so that each SNI route is reported as a separate change. A whole list of
+            // :source-routes stays one change, because API clients expect that.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
@@ -139,15 +139,12 @@ public final class Changes {
         return keys;
     }
 
-    /** Checks only the first item, because all items of a list have the same type. */
+    /** Whether the list holds maps. All items have the same type, so checking the first is enough. */
     private static boolean areMaps(List<?> list) {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /**
-     * Indexes routes or targets by name. To save work, skips unchanged items: those that {@code other} has at the same
-     * position.
-     */
+    /** Indexes routes or targets by name. To save work, skips an item if both lists have it at the same position. */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {
@@ -189,7 +186,9 @@ public final class Changes {
         };
     }
 
-    /** Admin API and cluster settings have no effect if their feature is disabled in both configurations. */
+    /**
+     * Whether a changed setting matters. Returns false for the settings of an admin API or cluster that stays disabled.
+     */
     private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith("settings.admin-api."))
                 && (hasCluster || !path.startsWith("settings.cluster."));

@@ -69,8 +69,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Like {@link #load}, for the configuration that a running node has saved. That file includes all default values,
-     * so it may exceed the usual size limits. The :allow and :deny files that it names are not read.
+     * Loads the configuration that a running node has saved. The size limits are higher, because the file spells out
+     * all defaults. Skips any :allow and :deny files.
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
@@ -133,8 +133,8 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // JSON, or a string with a missing quote, can parse as EDN and cause misleading errors. Report the real
-            // mistake instead.
+            // Report a better error if the file is JSON or lacks a quote. Such files can parse as EDN, and then fail in
+            // misleading ways.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.lineOfMultiLineString(document)
                             .map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
@@ -212,8 +212,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Warns about unusable target files. Skipped unless the configuration came from a local file, because other sources
-     * may be untrusted.
+     * Warns about unusable target files. Reads them only if the configuration is a local file, because other
+     * configurations may be untrusted.
      */
     private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
         if (path.isEmpty()) {

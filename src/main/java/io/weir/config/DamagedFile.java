@@ -96,7 +96,7 @@ public final class DamagedFile {
         return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
     }
 
-    /** Returns the index after the value at {@code begin}. If a closing bracket is missing, returns the list size. */
+    /** Skips one EDN value, and returns the next token's index. Returns the list size if a bracket is unclosed. */
     private static int end(List<String> tokens, int begin) {
         int depth = 0;
         for (int at = begin; at < tokens.size(); at++) {

@@ -41,8 +41,8 @@ public final class FilePaths {
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
-        // Refuse a changed :address-hook too. It could run an existing command with arguments that the command does not
-        // expect.
+        // Refuse a change of :address-hook too. A caller could use the hook to run a configured command with unexpected
+        // arguments.
         Optional<String> hook = wanted.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));
@@ -54,7 +54,7 @@ public final class FilePaths {
         return "only the configuration file may name " + subject + ": write it there and run 'weir reload'";
     }
 
-    /** Returns an error if {@code wanted} names a file of targets that the running proxies do not already read. */
+    /** Returns an error if the requested targets refer to a target file that no running proxy uses yet. */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         String advice = settings.revisions()
                 ? ": add it with 'weir edit' or 'weir apply'"
@@ -68,7 +68,9 @@ public final class FilePaths {
                         "only the configuration file may name the file " + file + advice + ", or send the targets");
     }
 
-    /** Collects every setting of type {@link Path}, so that a future setting is protected automatically. */
+    /**
+     * Returns all settings that are file paths. They are found by type, so future settings are included automatically.
+     */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect("settings", SettingsKeys.STRUCTURE, settings, found);

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 public final class KeyTable {
 
     /**
-     * Maps a heading in the manual to the configuration section that it documents. Unlisted sections share their
-     * parent's table.
+     * Maps each table's heading to its configuration section. Any other section appears in the table of its enclosing
+     * section.
      */
     private static final Map<String, Structure<?>> TABLES = tables();
 

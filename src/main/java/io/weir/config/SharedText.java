@@ -123,8 +123,8 @@ public final class SharedText {
     }
 
     /**
-     * Returns an error for each target file outside the directory {@code lists}, because a configuration from the
-     * network is untrusted.
+     * Returns an error for each target file outside the allowed directory, {@code lists}. A configuration received over
+     * the network must not read arbitrary files.
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
         Map<String, String> errors = new LinkedHashMap<>();
@@ -158,7 +158,7 @@ public final class SharedText {
         return loaded != null && loaded.checksum() == embedded.checksum() ? loaded : embedded.prefixes();
     }
 
-    /** Whether a file is in the directory {@code lists}. A configuration from the network may read only such files. */
+    /** Whether a configuration received over the network may read this file. It must be in the given directory. */
     public static boolean mayRead(String file, Optional<Path> lists) {
         return !file.contains("..")
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();

@@ -108,7 +108,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return lists;
     }
 
-    /** Returns the :allow and :deny files that a valid configuration text names, but does not embed. */
+    /** Returns the :allow and :deny files whose contents are not embedded in this valid configuration text. */
     public static List<Path> missingIn(String text, String name) {
         Map<Path, StoredList> embedded = in(text, name);
         Set<Path> files = new LinkedHashSet<>();

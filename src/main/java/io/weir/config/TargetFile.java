@@ -60,9 +60,7 @@ public final class TargetFile {
         }
     }
 
-    /**
-     * Resolves a target file's path against the configuration file's directory, or else against the working directory.
-     */
+    /** Resolves a path against the configuration file's directory. Without that file, uses the working directory. */
     public static Path path(String location, Optional<Path> configuration) {
         return configuration
                 .map(file -> file.toAbsolutePath().normalize().resolveSibling(location))
@@ -98,7 +96,7 @@ public final class TargetFile {
 
     private String text() throws InvalidFileException {
         try {
-            // Opening a FIFO would block.
+            // Accept only regular files, because opening a FIFO would block.
             if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
                 throw new InvalidFileException(file + " is not a regular file: write the targets to one");
             }
@@ -147,8 +145,8 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the last line's port looks like a truncated known port, such as 80 for 8080. A missing final newline is
-     * not enough evidence, because many programs omit it.
+     * Whether the file seems cut off: its last port is a prefix of a known port, as 80 is of 8080. A missing final
+     * newline alone proves nothing, because many programs omit it.
      */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

@@ -32,8 +32,10 @@ final class TextPatch {
     }
 
     /**
-     * Edits {@code text} to match the tree {@code after}. The tree {@code before} must be the result of parsing {@code
-     * text}, and its lists must be in the same order as in the text.
+     * Applies a configuration change to the text.
+     *
+     * @param before the parsed text, with its lists in their original order
+     * @param after the new configuration
      */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
         TextPatch patch = new TextPatch(text);

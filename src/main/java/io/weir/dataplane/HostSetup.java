@@ -52,7 +52,10 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects first, because many drivers accept them only while an XDP program is attached. */
+    /**
+     * Detaches from an interface. First stops XDP redirects to it, because many drivers need an attached XDP program to
+     * accept redirects.
+     */
     void detach(String name) {
         stopRedirects(name);
         sysctls.closeLocalnet(Optional.of(name));
@@ -133,8 +136,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables route_localnet if needed. Attach the BPF programs first, because they stop other hosts from reaching
-     * loopback addresses.
+     * Enables route_localnet if needed. The BPF programs must already be attached, to protect the loopback addresses
+     * from other hosts.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

@@ -228,12 +228,15 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(hostTables::writeAddresses);
     }
 
-    /** Thread-safe. */
+    /** Adapts the NAT source ports to the current ip_local_port_range. Thread-safe. */
     public void reviewSourcePorts() {
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Stores the other backends' MAC addresses for each DSR VIP that also has this host as a backend. Thread-safe. */
+    /**
+     * Stores the MAC addresses of each DSR VIP's remote backends. They are needed only if this host is itself a backend
+     * of the VIP. Thread-safe.
+     */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -258,8 +261,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             // past their timeout, and open() omits closing connections.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
-            // Return at least 1 if a flow replicated from a peer uses the target, because this node may take that flow
-            // over.
+            // Return at least 1 if a peer's flow uses the target, because this node may take over the flow.
             return own <= 0 && shadowTargets.has(target) ? 1 : own;
         });
     }
@@ -333,7 +335,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> commands.end(flows));
     }
 
-    /** Only one event source may be open at a time. Close it before this object. */
+    /** Opens the stream of flow events. Only one stream may be open at a time; close it before closing this object. */
     public EventSource events() {
         return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies()));
     }

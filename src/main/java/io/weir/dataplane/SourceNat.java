@@ -58,7 +58,7 @@ final class SourceNat {
     /** The targets by index. Empty until {@link #startRouting} is called. */
     private final Map<Integer, Endpoint> targets = new HashMap<>();
 
-    /** Maps a target's index to this host's last known source address for reaching that target. */
+    /** Caches the local source address that is used to reach each target. The key is the target's index. */
     private final Map<Integer, IpAddress> ownSources = new HashMap<>();
 
     private boolean isStarted;
@@ -140,8 +140,10 @@ final class SourceNat {
     }
 
     /**
-     * Deletes UDP flows if their NAT source address was removed from the host, because client traffic could keep them
-     * alive forever. Like the kernel, keeps TCP connections, because the address may come back.
+     * Deletes the UDP flows whose NAT source address has left this host. Otherwise client traffic could keep these
+     * broken flows alive forever.
+     *
+     * <p>TCP connections are kept, as in the kernel, because the address may come back.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {
@@ -182,7 +184,7 @@ final class SourceNat {
         tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));
     }
 
-    /** Chooses source ports for NAT that the kernel never assigns to this host's own connections. */
+    /** Chooses the NAT source ports so that they cannot collide with the kernel's ephemeral ports. */
     private void choosePorts() {
         PortRange local = Sysctls.localPorts();
         int freePorts = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);

@@ -28,7 +28,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
     private static final Sizes SMALLEST = new Sizes(1);
 
     /**
-     * Loads the BPF programs as a trial. The result has no messages if this user may not load BPF programs.
+     * Test-loads the BPF programs. Without the privileges to load them, does nothing and reports no errors.
      *
      * @throws io.weir.engine.DataplaneException if loading fails for a reason such as lack of memory
      */

@@ -62,7 +62,7 @@ public final class NoticeLog {
                 yield new Line(isOpen, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
             }
             case Notice.DrainNotice(var target, var status) -> drainLine(target, status);
-            // MembershipChanges already logs changes of cluster members.
+            // Log nothing for these notices. The class MembershipChanges logs member changes.
             case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, "");
             case Notice.VipNotice(var instance, var role, var previous) -> {
                 String text = "VRRP instance " + instance + " is " + role.word() + " here";

@@ -53,7 +53,7 @@ public final class Scheduler implements AutoCloseable {
         return add(name, NO_DELAY, RETRY_DELAY, task, true);
     }
 
-    /** Passes each event to the consumer. If the consumer throws, the next event follows without a pause. */
+    /** Passes each event to the consumer. If the consumer throws, continues at once with the next event. */
     public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
         Task consumeNext = () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer);
         return add(name, NO_DELAY, Duration.ZERO, consumeNext, true);
@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait for the running task by queuing an empty task behind it. ExecutorService.close() also waits, but it
-            // interrupts the running task if this thread is interrupted.
+            // Wait for the running task by queuing an empty task behind it. Waiting in close() instead would pass an
+            // interrupt of this thread on to the task.
             CompletableFuture.runAsync(() -> {}, job.thread()).join();
             job.thread().close();
         }

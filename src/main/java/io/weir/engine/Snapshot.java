@@ -184,7 +184,7 @@ public record Snapshot(
     }
 
     /**
-     * Whether {@code others} has the same instances as {@link #proxies}. Snapshots share these instances if only
+     * Compares the given proxies with this snapshot's, by object identity. A new snapshot reuses the objects if only
      * counters have changed.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {

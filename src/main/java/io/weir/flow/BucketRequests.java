@@ -13,15 +13,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for flows that both this node and the peer claim to own. This node gives up such a flow only
-     * after seeing none of its packets for 2 s. The first retry therefore waits slightly longer than 2 s.
+     * The retry timer for flows that both this node and the peer claim to own. The first delay is just over 2 s,
+     * because this node gives up a flow only after 2 s without packets.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /**
-     * The hash buckets of the flows that both this node and the peer claim to own. The bucket numbers are computed with
-     * this node's hash key, not the peer's.
-     */
+    /** The hash buckets of the flows that both nodes claim to own. Buckets are numbered with this node's hash key. */
     private BitSet contestedHere = new BitSet();
 
     /**

@@ -1,6 +1,6 @@
 package io.weir.flow;
 
-/** Summarizes a set of flows by their number, and by a hash of the checksums of all hash buckets. */
+/** A summary of a set of flows: the flow count, and one hash over all bucket checksums. */
 record Digest(int flows, long root) {
 
     static Digest of(int[] counts, long[] sums) {

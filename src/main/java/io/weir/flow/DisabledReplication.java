@@ -7,9 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Used if flow replication is disabled. It sends SILENCE frames, which tell peers to drop their replicas of this node's
- * flows. It repeats SILENCE in reply to a peer's periodic frames, because the peer may have missed it, or forgotten it
- * after declaring this node dead.
+ * The stub that runs if flow replication is disabled. It sends SILENCE frames, which tell peers to drop their replicas
+ * of this node's flows. It also answers every frame with SILENCE, in case a peer has missed or forgotten the first one.
  */
 public final class DisabledReplication implements Replication {
 

@@ -100,7 +100,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer's clean shutdown. The takeover of its flows is delayed, as its data path may keep running. */
+    /** Handles a peer's clean shutdown. Delays the flow takeover, because the peer's data path may keep running. */
     void left(NodeId peer, long now) {
         down(peer);
         orphans.absent(peer, now);
@@ -117,7 +117,7 @@ final class FlowExchange {
 
     void frame(NodeId peer, byte[] bytes, long now) {
         if (FlowFrameReader.isOfAnotherVersion(bytes)) {
-            otherVersion++; // send no reply, or two incompatible nodes would answer each other forever
+            otherVersion++; // do not reply: two incompatible nodes would answer each other forever
             return;
         }
         try {
@@ -153,12 +153,11 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects. While the peer was disconnected, it may have forwarded a FIN
-     * or RST that this node never saw. The probes find such closed connections.
+     * Probes idle TCP connections after a peer reconnects, to find any that closed through that peer while it was
+     * disconnected.
      *
-     * <p>The probes wait until the peer has acknowledged all of this node's flows, because a reply to a probe may pass
-     * through the peer. A peer without the flow would forward that reply without NAT, and the client would answer with
-     * an RST.
+     * <p>First waits until the peer has acknowledged all of this node's flows. Before that, the peer could forward a
+     * probe's reply without NAT, which would make the client send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
@@ -189,7 +188,9 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a running periodic scan. */
+    /**
+     * Starts or continues a scan of the flow table. If a peer requests a scan, any periodic scan is cancelled first.
+     */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS

@@ -95,7 +95,7 @@ final class FlowFingerprint {
         return fingerprint >>> DETAIL_BITS;
     }
 
-    /** Returns bits of a flow's hash for indexing a hash table. They do not overlap the bits of {@link #bucket}. */
+    /** Returns a hash table index for a flow. It uses different bits of the fingerprint than {@link #bucket}. */
     static int spread(long fingerprint) {
         return (int) identity(fingerprint);
     }

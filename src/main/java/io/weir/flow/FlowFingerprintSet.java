@@ -103,8 +103,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Marks flows, so that {@link #unflag} reports their hash buckets. Replacing or removing a flow clears its mark.
-     * The marks take one bit of heap per slot.
+     * Marks the flows with these fingerprints, using one bit of heap per slot. A mark lasts until {@link #unflag}
+     * collects it, or until the flow is replaced or removed.
      */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
@@ -162,7 +162,10 @@ final class FlowFingerprintSet {
         beganEmpty = size == 0;
     }
 
-    /** In these hash buckets, removes the flows that were not added since {@link #begin}, and returns their number. */
+    /**
+     * Removes stale flows from the given buckets, and returns how many. A flow is stale if it was last put before
+     * {@link #begin}.
+     */
     int sweep(BitSet buckets) {
         if (beganEmpty) {
             return 0;

@@ -48,7 +48,10 @@ sealed interface FlowFrame {
     /** Carries opened and closed flows, in the order in which the events occurred. */
     record Changes(Head head, List<Change> changes) implements OwnerFrame {}
 
-    /** Ends a transfer. In the buckets listed by {@link Begin}, the receiver drops all flows that were not sent. */
+    /**
+     * Ends a transfer of hash buckets (see {@link Begin}). In those buckets, the receiver keeps only the flows that
+     * were just sent.
+     */
     record End(Head head, Digest digest) implements OwnerFrame {}
 
     /** Carries a checksum of all flows sent so far, so that the receiver can verify its copy. */

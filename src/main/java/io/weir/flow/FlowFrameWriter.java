@@ -21,14 +21,14 @@ import java.nio.ByteBuffer;
 final class FlowFrameWriter {
 
     /**
-     * The oldest supported frame version. A frame uses it unless the frame's content needs a newer version. Version 1
-     * is not supported, because it hashed flows differently.
+     * The oldest supported frame version, and the default for writing. Version 1 is not supported, because it hashed
+     * flows differently.
      */
     static final byte VERSION = 2;
 
     private static final int CLOSE_FLAGS_VERSION = 6;
 
-    /** The newest frame version. It is required to send a flow that is translated between IPv4 and IPv6. */
+    /** The newest frame version. It added support for flows that are translated between IPv4 and IPv6. */
     static final int NEWEST_VERSION = 7;
 
     static final int HEAD = 14;

@@ -1,6 +1,6 @@
 package io.weir.flow;
 
-/** Receives the events of this node's own flows in the data path's order. Times are from {@link System#nanoTime}. */
+/** Receives events about this node's own flows, in order. Times are from {@link System#nanoTime}. */
 public interface FlowListener {
 
     /** Reports that the data path has established a new flow, or has taken over a flow replicated from a peer. */

@@ -38,9 +38,8 @@ record FlowOwners(
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers, unless the flow was already reported as closed. That can
-     * happen because events from different CPUs arrive out of order. A late update would recreate the flow on the
-     * peers.
+     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs can arrive out of order, so the
+     * flow may already be closed. In that case nothing is sent, because the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (index.flows().containsAsIs(index.flows().of(flow))) {
@@ -64,8 +63,8 @@ record FlowOwners(
     }
 
     /**
-     * Reports an old flow as closed when a new flow reuses its addresses and ports. The report goes only to peers whose
-     * version does not support the new flow. On other peers, the new flow overwrites the old one.
+     * Handles a new flow that reuses an old flow's addresses and ports. Peers normally just overwrite their replica. A
+     * peer whose version does not support the new flow is told to close the old flow instead.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

@@ -97,7 +97,7 @@ final class IncomingStream {
             return;
         }
         checksumMatches = false;
-        // Request checksums only in state LIVE. In other states, the next transfer ends with a checksum anyway.
+        // Only a LIVE stream needs the request. Any other stream gets a checksum after its next transfer.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -110,7 +110,7 @@ final class IncomingStream {
         } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
         } else if (state == State.LOST || state == State.SILENT) {
-            // No stream is active, so ask for a new one. A SILENT peer may have enabled replication again.
+            // No stream is active, so request one. A SILENT peer had disabled replication, but may have re-enabled it.
             sendRestartRequest(frame.stream(), now);
         } else if (frame.stream() == stream) {
             apply(frame, now);

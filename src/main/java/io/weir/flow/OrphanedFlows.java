@@ -45,18 +45,22 @@ final class OrphanedFlows {
         this.owners = owners;
     }
 
-    /** The peer's flows are taken over only after a delay, because the peer may return. */
+    /** Schedules the takeover of an absent peer's flows. The delay gives the peer time to return. */
     void absent(NodeId owner, long now) {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** @param survivors the live nodes, with or without this node */
+    /**
+     * Redistributes a dead node's flows.
+     *
+     * @param survivors the live nodes; the local node may be omitted
+     */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // Redistribute the flows of "other", a node that left earlier. The node that just died may not have
-                // taken over its share.
+                // Redistribute the flows of a node that left earlier. The node that just died may not have taken over
+                // its share of those flows.
                 claim(other, survivors);
             }
         });
@@ -82,7 +86,7 @@ final class OrphanedFlows {
                 claim(owner, _ -> true);
                 absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
                 if (absentee.tries() == 1) {
-                    shadows.forget(owner); // the flow table was full at every attempt, so discard the replicas
+                    shadows.forget(owner); // last attempt: discard the replicas that did not fit into the flow table
                 }
             } else {
                 share(owner, peers, now);

@@ -31,7 +31,10 @@ final class OutgoingStream {
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /** How long a table scan waits to fill a frame with flows. A scan is not urgent, and full frames are cheaper. */
+    /**
+     * How long a partly filled frame waits for more flows during a table scan. Scans are not urgent, and full frames
+     * are cheaper.
+     */
     private static final long SCAN_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -121,8 +124,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        // The event may have waited while this process was busy or paused. The peer cannot know of this wait, so add it
-        // to the flow's age and idle time here.
+        // Add the event's queueing delay to the flow's age and idle time. The delay grows while this process is busy or
+        // paused, and the peer cannot measure it.
         long waited = TimeUnit.NANOSECONDS.toMillis(now - at);
         if (add(open, waited < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
@@ -136,8 +139,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // Add the flow to the current frame only if the frame is recent. A frame has one timestamp for all its flows,
-        // so a flow added much later would look too old to the peer.
+        // Start a new frame if the current one is old or full. All flows in a frame share one timestamp, so a flow
+        // added much later would look too old to the peer.
         if (now - batchSince <= SCAN_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

@@ -9,8 +9,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Stores a hash of each flow that this node owns. Peers verify their replicas against checksums of these hashes. Flow
- * events and table scans update the index. It is complete only if no flow event has been lost since the last scan.
+ * An index of the hashes of this node's own flows. Peers verify their replicas against its checksums.
+ *
+ * <p>Flow events keep the index up to date. If an event is lost, the next table scan repairs the index.
  */
 final class OwnFlowIndex {
 
@@ -21,7 +22,7 @@ final class OwnFlowIndex {
     /** The flows that an older peer may not support, by kind. The checksums for such a peer must leave them out. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** This is a field to avoid allocating a lambda per flow. */
+    /** A cached lambda, to avoid one allocation per flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */
@@ -81,7 +82,7 @@ final class OwnFlowIndex {
         }
     }
 
-    /** Ends a table scan, and removes the flows that it did not find. Those flows' close events were lost. */
+    /** Ends a table scan. Removes each flow that the scan did not find, because its close event must have been lost. */
     void end() {
         special.values().forEach(ofKind -> ofKind.sweep(ALL));
         flows.sweep(ALL);
@@ -96,7 +97,7 @@ final class OwnFlowIndex {
         special.values().forEach(FlowFingerprintSet::clear);
     }
 
-    /** The subset of this node's flows that is sent to one peer. It omits flows that need a feature the peer lacks. */
+    /** The flows that this node sends to one peer. Flows that the peer does not support are omitted. */
     record View(OwnFlowIndex index, FlowKind holds) {
 
         boolean shows(FlowRecord flow) {
@@ -113,7 +114,9 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Counts the flows opened since this process started, except for flows that the peer does not support. */
+        /**
+         * Counts the flows opened since this process started. Only kinds of flows that the peer supports are counted.
+         */
         long openings() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

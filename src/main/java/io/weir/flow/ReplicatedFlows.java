@@ -16,35 +16,34 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the flows that one peer ({@code owner}) reports, and stores replicas of them in this node's kernel. The code
- * calls a replica a "shadow". Times are in nanoseconds.
+ * Tracks the flows that one peer reports, and stores replicas ("shadows") in this node's kernel. Times are in
+ * nanoseconds.
  *
- * <p>This node and the peer may both list the same flow as their own. The node that no longer sees the flow's packets
- * then keeps only a replica (see {@link #MARGIN}). The peer may also report the end of a flow that this node still
- * forwards. This node then sends the flow to the peer again.
+ * <p>If both nodes claim a flow, the node that no longer sees its packets keeps only a replica (see {@link #MARGIN}).
+ * If the peer ends a flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table.
- * {@link #CAPACITY_FACTOR} limits the number of hashes.
+ * <p>This class keeps a hash of each reported flow, even if the kernel's table is full. {@link #CAPACITY_FACTOR} limits
+ * the number of hashes.
  */
 final class ReplicatedFlows {
 
     /**
-     * If this node and the peer both claim a flow, they compare its idle times in whole seconds. This node gives the
-     * flow up if its own idle time is longer by this margin.
+     * If this node and the peer both own a flow, this node gives it up once it has been idle this much longer here than
+     * on the peer. Idle times are in whole seconds.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Flows that did not fit are requested again once 1/16 of the replica table is free. Asking sooner would be
-     * wasteful, because the peer always resends whole hash buckets.
+     * After the replica table has overflowed, the missing flows are requested again once 1/16 of the table is free.
+     * Asking sooner would be wasteful, because the peer resends whole hash buckets.
      */
     private static final int FREE_PART = 16;
 
     /**
-     * This node tracks at most this many flows of one peer per slot of the replica table. A peer with more flows counts
-     * as out of sync, until the tracked count falls to 15/16 of the limit.
+     * The limit on tracked flows per peer, as a multiple of the replica table's capacity. A peer that exceeds it counts
+     * as out of sync until the tracked flows fall to 15/16 of the limit.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -147,9 +146,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Ends a transfer from the peer. In the transferred hash buckets, flows that were not resent are forgotten.
+     * Called when the peer has resent all of its flows in some hash buckets. Forgets any other flows in those buckets.
      *
-     * @param all whether the transfer covered every bucket
+     * @param all whether the peer resent every bucket
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -167,7 +166,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks the peer to resend a flow. Another peer's flow with the same key may have overwritten the replica. */
+    /** Asks the peer to resend a flow, in case its replica here was overwritten by another peer's flow. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -175,7 +174,7 @@ final class ReplicatedFlows {
         }
     }
 
-    /** After a configuration change, asks the peer to resend the flows whose proxy or target was unknown here. */
+    /** Asks the peer to resend the flows that had an unknown proxy or target. Called after a configuration change. */
     void configured() {
         requests.differing(flows.unflag(OwnFlowIndex.ALL));
     }
@@ -223,7 +222,7 @@ final class ReplicatedFlows {
             }
             NodeId other = owners.otherOwner(owner, flow).orElse(null);
             if (other == null) {
-                owners.requestFromOthers(owner, flow); // refetch any replica that this one has overwritten
+                owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
                 return true;
             }
             List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -287,9 +286,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN or RST update that precedes the close event at {@code index}. {@link #apply} skips that update,
-     * because it uses only each flow's last change. Without the update, this node's own copy of the flow would stay
-     * open.
+     * Given the index of a close event, applies the same flow's preceding FIN or RST update. {@link #apply} uses only
+     * each flow's last event, and so would leave this node's own copy of the flow open.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -351,8 +349,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // Both this node and the peer claim the flows in result.kept(). Request them again later to decide on one
-        // owner. Skip flows that the peer cannot store as replicas, because the peer never gives up such flows.
+        // result.kept() holds flows that both nodes claim to own. Schedule a retry to settle the ownership. A retry is
+        // useful only if the peer can give the flow up, which requires storing it as a replica.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -22,6 +22,6 @@ public interface Replication {
     /** Reports that a peer has shut down cleanly. The peer may return, and its data path may keep forwarding. */
     void left(NodeId peer);
 
-    /** @param survivors the live nodes, including this one */
+    /** Reports that a peer has died. {@code survivors} are the live nodes, including this one. */
     void dead(NodeId peer, Set<NodeId> survivors);
 }

@@ -149,7 +149,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return begun;
     }
 
-    /** Returns the connected peers whose flows are not all replicated on this node. */
+    /** Returns each connected peer from which this node is still missing flows. */
     public Set<NodeId> incomplete() {
         return incomplete;
     }

@@ -53,10 +53,10 @@ public interface Shadows {
     /** Removes all replicated flows of a peer that will not return, and returns their number. */
     long forget(NodeId owner);
 
-    /** Returns the peers whose flows this table holds, even if an earlier process stored those flows. */
+    /** Returns the peers that have flows in this table, including flows stored before this node restarted. */
     Set<NodeId> owners();
 
-    /** Returns the id of the flow table that the peer's replicas came from, if known. The id survives a restart. */
+    /** Returns the recorded id of a peer's flow table, if any. The id survives a restart. */
     OptionalLong table(NodeId owner);
 
     /** Records the id of a peer's flow table. Call this before storing the peer's first replicated flow. */

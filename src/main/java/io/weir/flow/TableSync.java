@@ -27,7 +27,7 @@ final class TableSync implements AutoCloseable {
         this.lastBatchAt = now;
     }
 
-    /** Returns false once the scan is done. */
+    /** Sends the next batch of flows to the peers. Returns false once the table scan is done. */
     boolean step(long now) {
         peers.removeIf(peer -> !peer.isSyncing());
         if (!canStep()) {

@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Delays below this limit are not added to a flow's age, which avoids copying the flow record. This is safe,
-     * because the data path compares ages with a tolerance of 500 ms.
+     * A network delay below this limit is ignored, because adding it to a flow's age would copy the flow record. The
+     * data path tolerates an error of 500 ms in ages.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

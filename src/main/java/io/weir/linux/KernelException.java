@@ -8,7 +8,7 @@ public final class KernelException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** How many final lines of the verifier log go into the message. The reason for a rejection is near the end. */
+    /** The message includes only the last lines of the verifier log, which give the reason for a rejection. */
     private static final int LINES_IN_MESSAGE = 24;
 
     private static final Pattern FAILED_PROGRAM = Pattern.compile("prog '(\\w+)': BPF program load failed");

@@ -18,7 +18,7 @@ public final class LibbpfLibrary {
         return load(System.getProperty("weir.libbpf"));
     }
 
-    /** If the bundled copy fails to load, there is no fallback, because the system's libbpf may be too old. */
+    /** Loads libbpf. If a bundled copy fails to load, the system's copy is not tried, because it may be too old. */
     static SymbolLookup load(@Nullable String bundled) {
         String library = bundled == null ? SYSTEM_LIBRARY : bundled;
         try {

@@ -35,8 +35,8 @@ public final class NativeFunction {
     private static final int WORDS = 7;
 
     /**
-     * The handle for all calls. Every argument is declared as a pointer, so that Java keeps the memory of real pointer
-     * arguments alive during the call.
+     * The one method handle for all native functions. It declares every argument as a pointer, even integers, because
+     * Java keeps memory alive during a call only if it is passed as a pointer.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

@@ -13,10 +13,7 @@ public final class Alignment {
 
     private Alignment() {}
 
-    /**
-     * Returns the index in {@code before} of each element of {@code after}, or -1 for a new element. No index occurs
-     * twice.
-     */
+    /** Maps each element of the new list to its index in the old list, or to -1 if it is new. No index occurs twice. */
     public static int[] of(List<?> before, List<?> after) {
         int[] positions = new int[after.size()];
         int shorter = Math.min(before.size(), after.size());

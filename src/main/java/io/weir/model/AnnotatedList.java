@@ -34,7 +34,9 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The values attached to this list. Each is looked up by its default, such as {@code CheckOptions.NONE}. */
+    /**
+     * The extra values attached to this list. The key of each is its default value, such as {@code CheckOptions.NONE}.
+     */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -45,8 +47,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     /**
      * Returns a copy of a list with the extra value {@code note} attached. Other attached values are kept.
      *
-     * @param defaultValue the key with which {@link #note} looks up the value, such as {@code CheckOptions.NONE}. The
-     *     lookup returns this key itself if no value is attached
+     * @param defaultValue the default for this kind of note, such as {@code CheckOptions.NONE}. It also serves as the
+     *     note's lookup key
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && note.equals(defaultValue)) {
@@ -70,7 +72,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // of() gives each value the same type as its key
+    @SuppressWarnings("unchecked") // safe: each value in the map has the same type as its key
     public static <N> N note(List<?> list, N defaultValue) {
         return list instanceof AnnotatedList<?> annotated
                 ? (N) annotated.notes.getOrDefault(defaultValue, defaultValue)

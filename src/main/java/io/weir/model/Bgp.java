@@ -14,8 +14,8 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
     /**
-     * The highest routing table that Weir may use for BGP. The kernel forwards traffic with the tables 253 to 255, so
-     * Weir must not put its blackhole routes there.
+     * The highest table number for Weir's BGP routes. These are blackhole routes, so they must stay out of tables 253
+     * to 255, which the kernel uses for forwarding.
      */
     public static final int LAST_TABLE = 252;
 

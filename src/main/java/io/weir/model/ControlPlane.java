@@ -79,7 +79,7 @@ public record ControlPlane(
             return new RateLimits(Optional.empty(), Optional.of(rate));
         }
 
-        /** Returns a copy in which each limit that {@code other} sets replaces the current one. */
+        /** Merges two sets of limits. The argument's limits take precedence. */
         public RateLimits with(RateLimits other) {
             return new RateLimits(other.perSource.or(() -> perSource), other.perTarget.or(() -> perTarget));
         }

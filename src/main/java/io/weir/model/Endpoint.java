@@ -13,7 +13,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
-    /** The text for port 0. A target with port 0 gets each connection on the port that the client connected to. */
+    /** The text form of port 0, which means that the client's destination port is kept. */
     static final String ANY_PORT = "any";
 
     public Endpoint {

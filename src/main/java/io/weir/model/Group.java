@@ -13,8 +13,8 @@ public record Group(List<Target> targets) {
     public static final int MAX_TARGETS = 1024;
 
     /**
-     * The largest group whose weights are probably meant as percentages. Weir warns if such weights add up to about
-     * 100, but not exactly 100.
+     * In groups up to this size, weights may be meant as percentages. So Weir warns if their sum is close to 100 but
+     * not exactly 100.
      */
     public static final int MAX_PERCENT_TARGETS = 8;
 
@@ -52,7 +52,7 @@ public record Group(List<Target> targets) {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy in which these targets are {@link #optional}. Only a target given by name can be optional. */
+    /** Returns a copy that marks these targets as optional. Targets with a fixed IP address are never marked. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

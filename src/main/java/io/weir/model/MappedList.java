@@ -20,7 +20,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
-    /** Cheaply tests whether two mapped lists have equal elements at an index. May return false for equal ones. */
+    /** Quickly tests whether two mapped lists have equal elements at an index. False negatives are possible. */
     public static boolean haveSameItem(List<?> one, List<?> other, int index) {
         return one instanceof MappedList<?, ?> first
                 && other instanceof MappedList<?, ?> second

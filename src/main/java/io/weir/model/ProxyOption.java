@@ -42,8 +42,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /**
-     * In {@link Mode#FULL_NAT}, whether IPv4 clients use IPv6 targets if there is no IPv4 target, and vice versa. If
-     * empty, {@link Proxy#crossesFamilies} decides.
+     * Whether {@link Mode#FULL_NAT} may translate between IPv4 and IPv6 if no target has the client's address family.
+     * See {@link Proxy#crossesFamilies} for the default.
      */
     public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY =
             new ProxyOption<>("crossFamily", Optional.empty());

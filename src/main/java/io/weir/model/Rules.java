@@ -201,7 +201,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do that. */
+    /** Whether a target occurs twice. For speed, targets are compared as text only if the group has host names. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -218,8 +218,8 @@ public final class Rules {
     }
 
     /**
-     * Returns the sum of weights that look like mistyped percentages, such as 50, 30 and 10. The result is empty if the
-     * sum is 100. It is also empty for a single weight, or for more than {@link Group#MAX_PERCENT_TARGETS} weights.
+     * Detects percentages that do not add up to 100, such as 50, 30 and 10, and returns their sum. Only lists of 2 to
+     * {@link Group#MAX_PERCENT_TARGETS} weights count as percentages.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
@@ -227,7 +227,7 @@ public final class Rules {
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
     }
 
-    /** Reports each target for which neither the target nor its health check specifies a port. */
+    /** Reports an error if both a target and its health check lack a port. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;
@@ -241,7 +241,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target omits its port. False for a {@link TargetSource}, whose records or file specify the ports. */
+    /** Whether a target omits its port. False for SRV names and target files, which supply their own ports. */
     static boolean omitsPort(Target target) {
         return target.destination().port() == 0
                 && TargetSource.of(target.destination()).isEmpty();

@@ -57,7 +57,7 @@ public record TargetSource(Kind kind, String location) {
         return new TargetSource(Kind.FILE, file.normalize().toString());
     }
 
-    /** Parses the format of {@link #text}. Returns empty for a host name, with or without a port. */
+    /** Parses {@code srv:NAME} or {@code file:PATH}. Returns empty for HOST or HOST:PORT. */
     public static Optional<TargetSource> parse(String host) {
         Kind kind = host.startsWith(Kind.SRV.prefix) ? Kind.SRV : Kind.FILE;
         return host.startsWith(kind.prefix) && !isPort(host.substring(kind.prefix.length()))

@@ -158,8 +158,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Ignores edits to the files of allow and
-     * deny lists, which show up as changed checksums.
+     * Requests a reload if the configuration file was edited during startup. Ignores changed checksums, which only mean
+     * that an access list file was edited.
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

@@ -20,10 +20,10 @@ final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** How often the session persistence table is scanned for expired entries if no proxy uses persistence. */
+    /** The interval between scans for expired session persistence entries. Applies only while persistence is unused. */
     private static final long IDLE_ROUND_MS = 60_000;
 
-    /** After a scan of the persistence table, the task pauses at least this many times as long as the scan took. */
+    /** The minimum pause after a scan of the persistence table, as a multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;

@@ -31,8 +31,9 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target counts as available. A failure counts only once this node's own check has confirmed it.
-         * Otherwise a false alarm could move traffic to a backup, permanently so with {@code :failback false}.
+         * Whether the target is available. A peer's report that the target is unhealthy is ignored until this node
+         * confirms it. A false report could move traffic to a backup, and with {@code :failback false} it would stay
+         * there.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

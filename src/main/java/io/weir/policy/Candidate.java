@@ -94,7 +94,7 @@ public record Candidate(
         return recoveryPercent < 100 ? Optional.of(Cause.RECOVERING) : Optional.empty();
     }
 
-    /** Whether the target gets no new connections even if all other targets fail. */
+    /** Whether the target stays excluded even if all other targets fail. */
     boolean isFirmlyOut() {
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
     }

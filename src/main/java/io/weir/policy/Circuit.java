@@ -38,8 +38,8 @@ public sealed interface Circuit {
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
     /**
-     * The delay between the success of the trial connections and the closing of the circuit. The delay catches a late
-     * RST from the target: 1 s for the RST to arrive, and 1 s to poll the counters.
+     * After the trial connections succeed, the circuit waits this long before closing, in case the target resets them.
+     * This allows 1 s for the RST to arrive and 1 s to poll the counters.
      */
     long SETTLE_MS = 2000;
 
@@ -169,7 +169,7 @@ public sealed interface Circuit {
         return since.isPresent() && now >= since.getAsLong() + delayMs;
     }
 
-    /** Returns how often a target's weight doubles while its circuit is half-open: at most once per 1 s sample. */
+    /** A half-open circuit doubles its target's weight at this interval. The minimum is the 1 s sampling period. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -31,7 +31,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Sort the busiest targets first, so that their shares are rounded up and fewer connections must be reset.
+        // Rounding favors the first targets. Put the busiest first, so that fewer connections must be reset.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -60,7 +60,9 @@ public record Imbalance(List<Load> loads, int absent) {
         return surplus;
     }
 
-    /** Whether each target's connection count differs from its fair share by at most {@code percent} % or by 1. */
+    /**
+     * Whether each target has its fair share of connections, within this percentage. Being off by 1 is always allowed.
+     */
     public boolean isWithin(int percent) {
         int[] shares = shares();
         return IntStream.range(0, shares.length)

@@ -184,7 +184,7 @@ public final class Maglev {
         }
     }
 
-    /** The hash is mixed once more, because FNV-1a alone distributes short strings poorly. */
+    /** Hashes text with FNV-1a and mixes the result, because FNV-1a alone distributes short strings poorly. */
     static long hash(String text) {
         return mix(Fnv1a.hash(text));
     }

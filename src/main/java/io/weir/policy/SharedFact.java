@@ -64,9 +64,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. In a merge, the higher epoch wins. Within an epoch, open wins over closed.
-     * Closing the circuit therefore starts a new epoch. Epochs keep a node with outdated state from closing a circuit
-     * that another node has since reopened.
+     * The shared state of a circuit breaker. When two nodes disagree, the state with the higher epoch wins. If the
+     * epochs are equal, the open state wins. So a node with outdated state cannot close a circuit that has since
+     * reopened.
      *
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it
@@ -129,7 +129,7 @@ public sealed interface SharedFact {
         }
     }
 
-    /** An operator's override of a target's health. An empty {@code healthy} clears it. The newest override wins. */
+    /** An operator's override of a target's health. An empty Optional clears the override. The newest one wins. */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
         private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)

@@ -13,12 +13,17 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** A half-open circuit allows at least this fraction of the target's weight, so the target gets a Maglev slot. */
+    /** The minimum weight factor while a circuit is half-open. It ensures that the target gets a Maglev slot. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
-    /** Starts a trial of {@code wanted} connections. The target normally gets {@code usual} per sliding window. */
+    /**
+     * Starts the trial of a half-open circuit breaker.
+     *
+     * @param usual the target's normal number of connections per sliding window
+     * @param wanted the number of trial connections
+     */
     static Trial start(long usual, int wanted, long now) {
         double share = (double) wanted / Math.max(1, usual);
         double first = Math.clamp(share, SMALLEST_SHARE, LARGEST_FIRST_SHARE);

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** The target's status, healthy or unhealthy, is not in doubt. */
+    /** The target is either healthy or confirmed as unhealthy. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -20,8 +20,8 @@ public enum UnhealthyOrigin {
      * If a group has no healthy target, re-enables the targets whose failure this node has not confirmed.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, a target stays excluded until its first check has finished.
-     *     The target might be the wrong server, such as a database replica
+     * @param whenNoTarget if {@link WhenNoTarget#REJECT}, unchecked targets stay disabled, because they might have the
+     *     wrong role, such as a database replica
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

@@ -64,7 +64,9 @@ public final class Weights {
             }
         }
 
-        /** All targets have failed, so the configured weights apply. {@code own} is the cause for this target. */
+        /**
+         * All targets have failed, so the configured weights apply. The field holds the cause of this target's failure.
+         */
         record AllFailed(Cause own) implements Reason {
             @Override
             public String text() {
@@ -157,9 +159,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to about {@code whole}. If {@code whole} and the group are small, each
-     * weight is rounded separately, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives
-     * {@code [2 2]}, not {@code [2 1]}.
+     * Scales the weights to add up to about {@code whole}. In a small group with a total below 100, each weight is
+     * rounded separately, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives {@code [2 2]},
+     * not {@code [2 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

@@ -21,7 +21,7 @@ public enum CheckError {
     UNEXPECTED_STATUS,
     /** The response violates the protocol, or is not the expected one. */
     BAD_RESPONSE,
-    /** The server supports no common TLS version or cipher, or does not use TLS. */
+    /** The server does not speak TLS, or shares no TLS version or cipher with Weir. */
     TLS_FAILED,
     /** The certificate is untrusted, expired or for another name. Occurs only with {@code :verify-tls}. */
     BAD_CERTIFICATE,

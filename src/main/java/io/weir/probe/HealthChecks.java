@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /** The timeout for connecting to a target's own address after its check through the VIP has failed. */
+    /** If a check through the VIP fails, Weir also connects to the target directly, with this timeout. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;

@@ -95,10 +95,10 @@ public final class HealthProber implements AutoCloseable {
         /** Whether the target's status was reset during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
-        /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
+        /** Whether a check has failed since the target was last healthy. Faults in this host's network do not count. */
         private boolean hasRouteChanged;
 
-        /** Whether the target itself, not this host's network, has failed a check since the target was last healthy. */
+        /** Whether a check has failed since the target was last healthy. Faults of this host's network do not count. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -124,7 +124,8 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Sets the targets to check. Existing targets keep their status, and their schedule if the interval is unchanged.
+     * Sets the targets to check. Existing targets keep their status. Their schedule changes only if their interval
+     * does.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
      * @param known returns the initial status of a new target, for example its status before a restart

@@ -25,7 +25,7 @@ final class HostsFile {
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Caches only the names that were looked up, as an ad-blocking hosts file has hundreds of thousands of names. */
+    /** Caches lookup results. The whole file is not cached, as an ad blocker can add hundreds of thousands of names. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {

@@ -127,7 +127,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Stores host names that the caller has resolved itself in the cache file.
+     * Saves the results of the caller's own DNS lookups in the cache file.
      *
      * @param names maps each name to its current addresses. For an empty list, the cached addresses are kept
      */

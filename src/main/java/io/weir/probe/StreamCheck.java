@@ -30,13 +30,14 @@ record StreamCheck() implements Check {
         }
         Socket socket = connection.stream();
         CheckResult result = connection.passed("connected");
-        // The target may be a MySQL server, which blocks hosts that often connect without logging in. So try a login.
+        // Try a MySQL login, in case the target is a MySQL server. MySQL blocks a host after too many connections
+        // without a login.
         try {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             MysqlCheck.logIn(
                     connection.dialogue(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
-            // The login failed, so the target is probably not MySQL. The check still passes, as it has connected.
+            // Ignore the failed login: the target is probably not MySQL, and this check only needs to connect.
         }
         return result;
     }

@@ -11,7 +11,7 @@ public interface EventSource extends AutoCloseable {
     /** Waits until there are events to read, or for the timeout. May return earlier. */
     default void await(int timeoutMillis) {}
 
-    /** Makes the current and all later calls of {@link #await} return. Any thread may call this. */
+    /** Wakes up {@link #await}, and makes later calls of it return at once. Thread-safe. */
     default void endWaiting() {}
 
     /** Stops reading. Unread events stay for the next reader. */

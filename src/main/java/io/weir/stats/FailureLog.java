@@ -26,7 +26,7 @@ public final class FailureLog implements AutoCloseable {
 
     sealed interface Entry permits FailedConnection, Omitted {}
 
-    /** A log entry with the number of failed connections that the rate limit kept out of the log. */
+    /** The number of failed connections that were not logged because of the rate limit. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;

@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The timeout for waiting for events. It is needed during upgrades, as old BPF programs send no wakeups. */
+    /** The longest wait for events. During an upgrade, old BPF programs write events without waking the reader. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;

@@ -46,6 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** A request to probe whether a TCP connection is still open, or to reset both ends if {@code isDeleted}. */
+    /** Requests a keepalive probe of a TCP connection. If {@code isDeleted}, requests an RST to both ends instead. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

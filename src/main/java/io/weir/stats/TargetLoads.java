@@ -6,6 +6,6 @@ public interface TargetLoads {
 
     int open(int target);
 
-    /** The lowest limit that any proxy sets for the target; 0 for no limit. */
+    /** The target's connection limit, or 0 for none. If proxies differ, the lowest limit applies. */
     int limit(int target);
 }

@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 public interface TrackedFlows {
 
     /**
-     * A flow, with the proxy ID and the target index that the data path uses for it.
+     * A flow, with its proxy ID and target index in the data path.
      *
-     * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
-     * @param silent whether listings hide the flow because its idle timeout has expired. Always false for an open TCP
+     * @param flow includes packet and byte counts only on request, and only if statistics are enabled
+     * @param silent true if the flow has timed out and is hidden from connection lists; never true for an open TCP
      *     connection
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
@@ -25,7 +25,7 @@ public interface TrackedFlows {
      */
     void walk(Predicate<TrackedFlow> visitor);
 
-    /** Like {@link #walk}, but skips each flow whose key fails the test {@code wanted}. Skipping a flow is cheap. */
+    /** Like {@link #walk}, but visits only the flows whose keys match the predicate. Skipping a flow is cheap. */
     void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor);
 
     /** Looks up the flows for a sorted list of keys, in that order. Flows that no longer exist are omitted. */

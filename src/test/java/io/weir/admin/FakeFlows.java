@@ -14,7 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Fake connections from 198.51.100.1 upwards, alternating between two targets. */
+/** A fake flow table. Client addresses count up from 198.51.100.1, and flows alternate between two targets. */
 public final class FakeFlows implements WalkedFlows {
     public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
 

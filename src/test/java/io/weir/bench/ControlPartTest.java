@@ -22,8 +22,8 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // Run 3 rounds, with the times (1, 4), (10, 4) and (9, 10). The current code runs first in rounds 1 and 3, and
-        // the release runs first in round 2.
+        // The arguments are the number of rounds (3), and then the times in running order: current, release; release,
+        // current; current, release.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);

@@ -30,7 +30,7 @@ class ConnectionParserTest {
                 "{}"
             })
     void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row) throws IOException {
-        // The test cases for "row" have missing, reordered or unknown JSON fields.
+        // The test rows have missing, reordered or unknown JSON fields.
         byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 
         assertThat(ConnectionParser.page(page))

@@ -18,7 +18,7 @@ class AliasesTest {
     private final Aliases aliases = new Aliases(SELF, members::contains);
 
     @Test
-    void a_vip_is_mapped_to_the_cluster_member_that_was_last_reached_at_that_vip() {
+    void a_vip_resolves_to_the_cluster_member_that_last_answered_on_it() {
         assertThat(aliases.leadsToMember(VIP, 0)).isFalse();
         aliases.answered(VIP, OWN, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(OWN);
@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_is_mapped_to_the_local_node_if_connecting_to_the_vip_reached_the_local_node() {
+    void a_vip_resolves_to_this_node_after_this_node_has_answered_at_that_vip() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();

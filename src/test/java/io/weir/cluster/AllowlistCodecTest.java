@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void the_codec_reports_the_status_of_a_member_to_a_callback_when_it_encodes_gossip() {
+    void encoding_gossip_passes_the_member_status_to_a_callback() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }

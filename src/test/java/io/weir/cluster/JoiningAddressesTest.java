@@ -40,9 +40,9 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void a_node_does_not_wait_for_a_seed_host_name_that_belongs_to_an_existing_member() {
-        // Record that the host name SEED is an alias of the cluster member PEER. The node must not wait for SEED to
-        // join the cluster, even after this record expires.
+    void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
+        // Make the host name SEED an alias of the member PEER. The node must not wait for SEED, even after the alias
+        // expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

@@ -37,8 +37,8 @@ class MembershipTest {
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
     /**
-     * The deadline for a node to stop waiting for an unusable seed node. It is shorter than the join timeout, so that a
-     * test cannot pass merely because the join timed out.
+     * A node must give up on an unusable seed node within this time. It is shorter than the join timeout, so that the
+     * timeout cannot make a test pass.
      */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
@@ -97,7 +97,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_does_not_wait_for_a_seed_whose_tcp_proxy_closes_each_connection() throws IOException {
+    void a_joining_node_does_not_wait_for_a_seed_that_closes_every_connection() throws IOException {
         // Node 2 is never started, so the TCP proxy in front of node 2 accepts each connection and then closes it.
         try (Fabric fabric = new Fabric(2)) {
             Membership node = fabric.start(1);

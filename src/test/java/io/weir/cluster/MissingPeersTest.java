@@ -61,7 +61,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void the_forget_command_stops_reporting_a_seed_as_missing_but_the_seed_is_still_contacted() {
+    void a_forgotten_seed_node_is_still_contacted_but_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

@@ -60,7 +60,7 @@ class RosterTest {
     }
 
     @Test
-    void a_connection_to_a_vip_is_refused_if_it_reaches_an_existing_cluster_member() {
+    void a_cluster_link_to_an_existing_member_must_not_go_through_a_vip() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -97,8 +97,8 @@ class RosterTest {
     }
 
     /**
-     * The failure detector may report a restarting node's old process as gone before the new process has joined the
-     * cluster. That report alone must not cause the node to be declared dead.
+     * During a restart, the failure detector may remove a node's old process before the new process joins. The node
+     * must not be declared dead at that point.
      */
     @Test
     void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
@@ -140,7 +140,7 @@ class RosterTest {
     }
 
     @Test
-    void removing_a_node_that_was_refused_for_a_duplicate_name_causes_no_dead_event() {
+    void a_node_with_a_duplicate_name_is_not_reported_as_dead_when_it_is_removed() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

@@ -175,8 +175,8 @@ class SharedFactsTest {
         // At first, the target passes the health checks on lb-2 and lb-3. Later, lb-1 will report it as failed.
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
-        // Wait until both nodes have processed their healthy results. A result that was processed late would override
-        // the failure that lb-1 reports next.
+        // Wait until lb-2 and lb-3 have processed their "healthy" results. A late result would override the failure
+        // that lb-1 reports next.
         for (Node node : nodes.subList(1, 3)) {
             Await.until(
                     "the node has applied its check",

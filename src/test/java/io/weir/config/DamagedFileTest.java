@@ -39,7 +39,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void an_invalid_admin_api_address_does_not_prevent_reading_the_port_and_api_key() {
+    void the_admin_api_port_and_key_are_read_even_if_the_address_is_invalid() {
         NodeLocation found = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
         assertThat(found.adminApi().port()).isEqualTo(9000);
         assertThat(found.adminApi().apiKey()).contains("correct-{horse");

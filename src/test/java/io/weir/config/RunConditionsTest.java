@@ -91,8 +91,7 @@ final class RunConditionsTest {
         "':keyring-file \"/etc/weir/keyring\"', false",
         "':insecure true', false"
     })
-    void a_cluster_configuration_without_a_keyring_is_refused_at_startup_instead_of_by_the_parser(
-            String keys, boolean refused) {
+    void a_cluster_configuration_without_a_keyring_parses_but_is_refused_at_startup(String keys, boolean refused) {
         List<String> refusals = refusals("{:proxies [] :settings {:cluster {:enabled true " + keys + "}}}");
         assertThat(refusals.stream().anyMatch(line -> line.contains("anyone can join")))
                 .isEqualTo(refused);

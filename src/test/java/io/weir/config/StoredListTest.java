@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_embedded_access_list_in_format_version_1_is_readable_without_the_original_list_file() {
+    void an_embedded_access_list_in_format_1_is_readable_without_its_source_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
@@ -61,14 +61,13 @@ class StoredListTest {
     }
 
     /**
-     * A cluster-wide configuration may read files only from the node's configuration directory. Here, the path of an
-     * access list points elsewhere and contains "." or "..". Weir must refuse the path, even though the configuration
-     * embeds a copy of the list.
+     * A cluster-wide configuration must not name files outside the node's configuration directory. This test tries to
+     * get around that rule with "." or ".." in the path of an access list.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
-    void dot_segments_in_a_path_do_not_let_a_shared_configuration_read_forbidden_files(
-            String detour, @TempDir Path foreign) throws IOException {
+    void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(String detour, @TempDir Path foreign)
+            throws IOException {
         Files.writeString(foreign.resolve("list"), "203.0.113.7\n");
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", foreign + detour + "list");
 

@@ -144,7 +144,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
             }
-            // Turn IP forwarding off, as it would be if Weir had served only full NAT listeners before the restart.
+            // Turn IP forwarding off. This simulates a node that has had only full NAT listeners so far.
             namespaces.in("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
             try (KernelDataplane next = open(settings)) {
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 0");

@@ -67,8 +67,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // A second detach must also keep the clsact qdisc. After the first detach, Weir no longer records the qdisc as
-        // its own.
+        // A second detach must also keep the clsact qdisc, because Weir no longer owns it.
         assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -162,7 +162,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void direct_access_to_a_backend_host_stays_blocked_until_its_last_target_is_removed() throws Exception {
+    void a_backend_host_is_protected_from_direct_access_as_long_as_it_has_a_target() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

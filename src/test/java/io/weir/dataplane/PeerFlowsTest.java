@@ -222,8 +222,7 @@ class PeerFlowsTest {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            // No flow uses target 2. The data path still reports this target as in use until it has scanned the
-            // replicated flows.
+            // Target 2 has no flows, but counts as in use until the replicated flows have been scanned.
             assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();

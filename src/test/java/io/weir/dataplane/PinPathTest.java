@@ -50,7 +50,7 @@ class PinPathTest {
     }
 
     @Test
-    void detaching_by_the_real_pin_path_works_after_attaching_through_a_symlink() throws Exception {
+    void a_data_path_pinned_through_a_symlink_can_be_detached_by_its_real_path() throws Exception {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {

@@ -103,8 +103,8 @@ abstract class TakeoverFixture {
      */
     boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // If the migration crashes before step REPLACED, the new BPF programs are never attached. In that case, use
-        // stub programs, which load faster.
+        // Stub programs load faster. They suffice if the simulated crash comes before REPLACED, the step that attaches
+        // the new programs.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

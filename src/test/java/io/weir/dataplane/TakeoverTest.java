@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * This test reuses the data path of the preceding test, which leaves no flows but some unread events. {@code
-     * Change.ABI} must run first, because an ABI migration discards those events.
+     * The case {@code Change.ABI} must run first. Its migration discards the unread events that the preceding test
+     * leaves in the shared data path.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -155,10 +155,9 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Makes flows end during a BPF map migration: opens and closes a new connection, closes an existing connection, and
-     * waits until both flows time out.
+     * Closes a new and an existing connection during a BPF map migration, and waits until both flows time out.
      *
-     * <p>This happens at two steps: COPIED, before the programs switch to the new maps, and EXPIRY, after the switch.
+     * <p>Acts only at the steps COPIED and EXPIRY, that is, before and after the switch to the new maps.
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

@@ -129,7 +129,8 @@ class TcFiltersTest {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
-            new PinDirectory(pins).markFilters(false); // older versions did not record attached TC filters
+            // simulates an older version, which did not record its TC filters
+            new PinDirectory(pins).markFilters(false);
             open(StubPrograms.files()).close();
             assertThat(isSeen.get()).isTrue();
             Detach.everythingUnder(pins);

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // Add and remove a wildcard listener to erase the data path's filter of VIP addresses. The restarted
-                // node must then rebuild the filter, as it must after an upgrade from Weir's first release.
+                // Erase the data path's VIP filter, by adding and removing a wildcard listener. This simulates an
+                // upgrade from Weir's first release: the restarted node must rebuild the filter.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

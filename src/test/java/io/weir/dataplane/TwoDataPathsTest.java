@@ -135,8 +135,8 @@ class TwoDataPathsTest {
     }
 
     /**
-     * Asserts that a query from another network namespace reports the namespace of the data path. The interface name
-     * alone would be ambiguous, because both namespaces have an interface "front0".
+     * Queries the data path from another network namespace, and asserts that the answer names the data path's
+     * namespace. The interface name is not enough, because both namespaces have a "front0".
      */
     private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();

@@ -29,7 +29,7 @@ class ProxyStatusTest {
     private static final List<List<TargetStatus>> GROUPS = List.of(group(1), group(1), group(2), group(1, 1));
 
     @Test
-    void comparing_the_weights_of_two_proxies_is_equivalent_to_comparing_their_weight_lists() {
+    void the_fast_weight_comparison_agrees_with_a_plain_list_comparison() {
         Seed.times(2000, random -> {
             ProxyStatus one = status(random);
             ProxyStatus other = status(random);

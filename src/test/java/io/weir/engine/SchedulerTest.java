@@ -62,7 +62,7 @@ class SchedulerTest {
 
     /** The consumer throws 1,000 times. If each exception caused a pause of 100 ms, the test would time out. */
     @Test
-    void a_consumer_that_throws_gets_the_next_event_without_a_pause() throws InterruptedException {
+    void an_exception_in_a_consumer_does_not_delay_the_next_event() throws InterruptedException {
         Feed<Integer> feed = new Feed<>();
         scheduler.consume("events", feed.subscribe(1000), _ -> {
             runs.release();

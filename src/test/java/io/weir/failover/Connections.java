@@ -148,7 +148,7 @@ public final class Connections {
     }
 
     private static Kind kindOf(int number) {
-        // Give two consecutive connections the same kind, because one uses IPv4 and the other IPv6.
+        // Connections alternate between IPv4 and IPv6. Divide by 2, so that both families get the same kinds.
         int place = number / 2 % 10;
         return place < BUSY ? Kind.BUSY : place < BUSY + PUSH ? Kind.PUSH : Kind.IDLE;
     }

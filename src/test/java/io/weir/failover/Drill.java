@@ -71,7 +71,7 @@ public final class Drill implements AutoCloseable {
         this(prefix, hosts, maker, true);
     }
 
-    /** Starts only the load balancers. No node has the VIPs until {@link #startVrrp} is called. */
+    /** Starts the load balancers without VRRP. The VIPs are unassigned until {@link #startVrrp} is called. */
     public static Drill withoutVrrp(String prefix, int hosts, Node.Maker maker) {
         return new Drill(prefix, hosts, maker, false);
     }
@@ -138,10 +138,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Opens the long-lived connections, starts opening short-lived connections, and waits until the traffic is steady.
+     * Starts the client's long-lived and short-lived connections, and waits until the traffic is steady.
      *
      * @param each the normal rate of new connections per second
-     * @param before the rate during the last second before each measurement; ignored unless it exceeds the normal rate
+     * @param before the rate of a one-second burst before each measurement; used only if above the normal rate
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -190,8 +190,9 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now, or {@code first} if no node has it. The first node to take the VIP does
-     * not always keep it, because two VRRP backups can become master at once.
+     * Returns the node that has the VIP now. If two VRRP backups became master at once, the VIP may have moved again.
+     *
+     * @param first the fallback if no node has the VIP
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);

@@ -39,7 +39,7 @@ public record LocalHttp(Path namespace) {
     }
 
     private String send(int port, String request, String json, String... headers) {
-        // An HTTP/1.0 response is not chunked, and ends when the server closes the connection.
+        // Use HTTP/1.0, so that the response is not chunked and ends at EOF.
         StringBuilder text = new StringBuilder(request + " HTTP/1.0\r\nHost: 127.0.0.1:" + port + "\r\n");
         for (String header : headers) {
             text.append(header).append("\r\n");

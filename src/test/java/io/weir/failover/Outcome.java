@@ -22,10 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /**
-         * The newest connections at the time of the failover: those opened at most 0.1 s before the measurement
-         * started, or later.
-         */
+        /** Connections opened from 0.1 s before the measurement started until the failover. */
         YOUNGEST
     }
 

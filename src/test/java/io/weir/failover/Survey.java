@@ -92,7 +92,7 @@ final class Survey {
         }
     }
 
-    /** Records how long one iteration of the client's event loop took, to show if the test client itself stalled. */
+    /** Records the duration of one event loop iteration. A long iteration shows that the test client stalled. */
     void paused(long nanos) {
         longestPause = Math.max(longestPause, nanos);
     }

@@ -16,7 +16,7 @@ final class Talk {
     /** The interval between two requests of a busy connection. */
     private static final long BEAT = TimeUnit.MILLISECONDS.toNanos(Wire.BEAT_MILLIS);
 
-    /** An answer that takes longer than this is overdue. This is long enough for several TCP retransmissions. */
+    /** The timeout after which an answer is overdue. It allows for several TCP retransmissions. */
     private static final long BEHIND = TimeUnit.SECONDS.toNanos(4);
 
     /** The traffic pattern of a test connection. */
@@ -175,8 +175,8 @@ final class Talk {
     }
 
     /**
-     * Whether the connection is open but stalled, which means that expected data is overdue. Except for {@link
-     * Kind#PUSH}, a connection also counts as stalled if it has received nothing after {@code since}.
+     * Whether the connection is open but its expected data is overdue. A connection that sends requests is also behind
+     * if it has received nothing after the time {@code since}.
      */
     boolean isBehind(long since, long now) {
         if (ended) {

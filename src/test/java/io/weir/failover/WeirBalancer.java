@@ -64,9 +64,7 @@ public final class WeirBalancer implements Balancer {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
 
-    /**
-     * Creates a full-NAT balancer with SNI routes. The routes use a different backend port than the default targets.
-     */
+    /** Creates a full-NAT balancer with SNI routes. Connections that match a route go to a separate backend port. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
     }

@@ -130,7 +130,7 @@ class CrossFamilyFlowsTest {
     void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_running_an_older_version() {
         SideBySide.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
-        nodes.add("lb-2"); // the test fails if lb-2 is sent a frame of a version that it does not support
+        nodes.add("lb-2"); // this older node fails the test if it receives an unsupported frame
         nodes.run(MOMENT);
         open(owner, TO_V6);
         nodes.run(MOMENT);

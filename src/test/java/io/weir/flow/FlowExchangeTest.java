@@ -40,11 +40,11 @@ class FlowExchangeTest {
     }
 
     /**
-     * A node sends TCP probes to find out which idle connections have closed. A reply may be routed to the new peer,
-     * which can handle it only if it already has the flow.
+     * Probes (TCP keepalives) must wait because their replies may be routed to the new peer. The peer can handle a
+     * reply only if it has the flow.
      */
     @Test
-    void a_node_probes_idle_connections_only_after_a_new_peer_has_received_all_flows() {
+    void idle_connections_are_not_probed_until_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;
@@ -320,7 +320,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_duration_of_the_initial_sync_does_not_depend_on_how_long_a_node_ran_alone() {
+    void the_initial_sync_time_does_not_depend_on_the_uptime_of_the_first_node() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 

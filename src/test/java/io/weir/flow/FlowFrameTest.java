@@ -85,7 +85,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_frame_with_spliced_tcp_flows_matches_the_recorded_bytes_of_version_3() {
+    void a_frame_with_sni_routed_flows_is_encoded_in_wire_format_3() {
         FlowFrame frame = new FlowFrame.Changes(
                 new FlowFrame.Head(7, 3, 123_456),
                 List.of(

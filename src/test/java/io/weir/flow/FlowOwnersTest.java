@@ -80,7 +80,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_are_replicated_again_when_their_owner_enables_replication_again() {
+    void flows_are_resent_when_their_owner_turns_replication_back_on() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.startUnshared(one);
@@ -115,7 +115,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void two_nodes_both_keep_a_flow_while_both_receive_its_packets() {
+    void a_flow_has_two_owners_while_its_packets_reach_two_nodes() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         for (int second = 0; second < 60; second++) {
@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_gets_a_replica_of_its_expired_flow_if_a_peer_still_forwards_the_flow() {
+    void an_expired_flow_returns_as_a_replica_if_a_peer_still_forwards_it() {
         // The flow times out on node one, while node two is still forwarding its packets.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -245,7 +245,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_survive_a_simultaneous_reboot_of_their_owner_and_process_restart_of_the_peer() {
+    void flows_survive_if_their_owner_reboots_while_the_peer_process_restarts() {
         // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
         // takes the flows over.
         nodes.carry(one, 100);

@@ -45,7 +45,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_newer_of_two_flows_with_the_same_5_tuple_wins_even_if_the_older_is_replicated_last() {
+    void a_newer_flow_wins_over_an_older_flow_with_the_same_5_tuple_in_any_replication_order() {
         SideBySide.Node two = openLater();
         assertWay(one, LATER);
         assertThat(one.tables.count(two.id)).isEqualTo(1);
@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_older_of_two_flows_with_the_same_5_tuple_is_replicated_again_after_the_newer_closes() {
+    void an_old_flow_is_replicated_again_once_its_5_tuple_is_free() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

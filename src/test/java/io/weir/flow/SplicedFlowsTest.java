@@ -93,8 +93,8 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Force node "one" to rescan its flow table, by reconnecting it to a peer. The scan finds the new sequence
-        // offset (8). Node "two" still has the old offset (7), so the next checksum comparison triggers a repair.
+        // Reconnecting to a peer makes the first node rescan its flows and find the new sequence offset, 8. The second
+        // node still has 7, so the next checksum comparison triggers a repair.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

@@ -32,7 +32,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void failover_is_blocked_until_the_last_flow_to_a_target_unknown_to_the_backup_ends() {
+    void failover_is_blocked_while_any_flow_uses_a_target_that_the_backup_does_not_know() {
         master.close(2);
         assertThat(canTakeOver()).isFalse();
         master.close(3);
@@ -40,14 +40,14 @@ class UnknownTargetTest {
     }
 
     @Test
-    void failover_is_unblocked_when_clients_reconnect_to_a_target_configured_on_the_backup() {
+    void failover_is_possible_again_once_all_clients_use_targets_known_to_the_backup() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();
     }
 
     @Test
-    void reloading_the_backup_unblocks_failover_only_if_the_missing_target_is_added() {
+    void a_backup_node_can_take_over_only_after_a_reload_adds_its_missing_target() {
         backup.exchange.configured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();

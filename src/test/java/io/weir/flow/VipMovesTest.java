@@ -26,7 +26,7 @@ class VipMovesTest {
         nodes.run(MOMENT);
     }
 
-    /** Also checks that the new master does not take over a connection that was closed by a TCP RST. */
+    /** Connection 1 has been reset, so the new master must take over only connection 0. */
     @Test
     void a_new_vrrp_master_takes_over_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
@@ -72,9 +72,8 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // Simulate replies to TCP probes that still reach the old master after the failover. The reply on flow 0
-        // arrives at once, which leaves both nodes owning that flow. The reply on flow 1 arrives 4 s later, which makes
-        // the old master its only owner.
+        // Probe replies still reach the old master after the failover. Flow 0 gets its reply at once, so both nodes own
+        // the flow. Flow 1 gets its reply 4 s later, so only the old master owns it.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

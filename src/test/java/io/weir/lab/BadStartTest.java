@@ -158,7 +158,10 @@ class BadStartTest {
         return site.lab().write("config.edn", ConfigText.of(desired));
     }
 
-    /** Asserts the exit status, a single error line that contains all {@code names}, and no stack trace. */
+    /**
+     * Asserts that Weir exited with this status and one error line, without a stack trace. The line must contain all
+     * {@code names}.
+     */
     static void refused(Program.End end, int status, String... names) {
         List<String> complaints =
                 end.errors().stream().filter(line -> line.startsWith("weir: ")).toList();

@@ -194,7 +194,7 @@ class BgpTest {
     void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
-            // Simulate an upgrade by changing the flow table's size. Both make the node copy its flows into new tables.
+            // Simulate an upgrade by resizing the flow table, which also makes the node copy its flows.
             cluster.edit(
                     TWO,
                     text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
@@ -245,8 +245,8 @@ class BgpTest {
     }
 
     /**
-     * Each node uses its own host address as the NAT source. Before it powers a node off, the test also checks that no
-     * connection breaks when a node joins or goes on standby.
+     * Each node uses its own host address as the NAT source. Also checks that all connections survive when a node joins
+     * or goes on standby.
      */
     @Test
     @Tag("slow")
@@ -269,8 +269,8 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Only the connections with node ONE's source address ("ofOne") should be lost. Allow a small
-                    // error, because "ofOne" may include health check connections.
+                    // Expect to lose only the connections that use the dead node's NAT source address. Allow a small
+                    // error, because their count may include health checks.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -299,7 +299,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void open_connections_block_standby_if_their_proxy_is_not_configured_on_the_peer() throws Exception {
+    void standby_is_refused_if_a_proxy_with_open_connections_is_missing_on_the_peer() throws Exception {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
             // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
             // timeout expires.
@@ -330,8 +330,8 @@ class BgpTest {
     }
 
     /**
-     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
-     * the drained server, the node picks the other server, and the connection breaks.
+     * Drains one of the two servers, so that the test notices lost flow records. Without its record, a connection to
+     * the drained server goes to the other server and breaks.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

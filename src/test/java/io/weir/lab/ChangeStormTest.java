@@ -154,9 +154,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from an unused client port. The kernel must not pick the port, because it may give the
-         * same port to connections to different listeners. Such connections would collide if they reached the same
-         * server.
+         * Opens a connection from an explicitly chosen, unused client port. The kernel might reuse one port for two
+         * listeners, and those connections would collide on a shared server.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);

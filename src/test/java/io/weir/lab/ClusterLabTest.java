@@ -319,7 +319,7 @@ class ClusterLabTest {
     @Test
     @Order(6)
     @Tag("slow")
-    void a_node_takes_over_connections_if_their_owner_died_while_the_node_was_restarting() throws Exception {
+    void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_during_the_restart() throws Exception {
         running.getFirst().kill();
         node(1).run("ip link set eth0 up");
         startAgain(1);

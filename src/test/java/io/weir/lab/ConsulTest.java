@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles in each measurement. The second cycle is needed to detect an instance that Weir
-     * should have removed: a single cycle could end before that extra instance gets a connection.
+     * The number of round robin cycles per measurement. If Weir wrongly keeps a removed instance, a single cycle could
+     * end before that instance gets a connection.
      */
     private static final int CYCLES = 2;
 
@@ -96,17 +96,16 @@ class ConsulTest {
         weights.remove(name(1));
         assertSteadyShares(consul, "one is left");
 
-        // Remove the last instance. Consul then answers NXDOMAIN. Weir treats that as a failed lookup, and keeps using
-        // the instance.
+        // Weir must keep using the last instance after it is deregistered. Consul then answers NXDOMAIN, which Weir
+        // treats as a failed lookup.
         consul.deregister(name(0));
         node.await(line -> line.contains("discovery_failed"));
         assertSteadyShares(consul, "the last instance stays in use");
     }
 
     /**
-     * Consul's UDP answer lists only three of the five instances. With "enable_truncate", Consul sets the TC flag,
-     * which tells Weir that the answer is incomplete. dnsmasq would not set the flag itself, because the answer is
-     * below its limit of 512 bytes.
+     * Consul's UDP answer lists only three of the five instances. With "enable_truncate", Consul marks the answer as
+     * truncated. dnsmasq, which relays the answer to Weir, marks only answers above 512 bytes.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

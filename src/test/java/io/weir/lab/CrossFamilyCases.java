@@ -88,8 +88,8 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * Returns the configuration of round robin proxies with two targets: the server "far" on its usual port, and the
-     * server "near" on {@code nearPort}.
+     * Returns the configuration of round robin proxies with two targets: {@code FAR} on its usual port, and {@code
+     * NEAR} on {@code nearPort}.
      */
     private static String twoTargets(int port, int nearPort, String keys) {
         return Office.proxies(
@@ -119,7 +119,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_load_balancers_host_address_as_the_source() throws IOException {
+    void the_nat_source_is_the_host_address_if_the_target_is_behind_a_router() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_FAR))
                     .extracting(Seen::address)
@@ -128,7 +128,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void an_ipv4_target_on_the_vip_subnet_sees_all_connections_come_from_the_vip() throws IOException {
+    void an_ipv4_target_on_the_vip_subnet_sees_the_vip_as_the_source_address() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_NEAR)).extracting(Seen::address).containsOnly(Office.VIP.v4());
         }
@@ -147,9 +147,8 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * Tests the translation of ICMP errors between IPv4 and IPv6. The router limits the MTU only for packets that come
-     * from the load balancer, which are already translated. Weir must therefore translate the router's ICMP errors back
-     * to the sender's address family.
+     * Tests the translation of ICMP errors between IPv4 and IPv6. Packets hit the router's MTU limit after Weir has
+     * translated them. So Weir must translate the router's ICMP errors back to the sender's address family.
      */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
@@ -192,7 +191,7 @@ abstract class CrossFamilyCases {
      * Tries every datagram size around the MTUs of 1,280 and 1,500 bytes, over IPv4 and IPv6 and in both directions.
      */
     @Test
-    void no_datagram_is_lost_whether_the_sender_or_weir_fragments_it() throws IOException {
+    void datagrams_survive_fragmentation_by_the_sender_and_by_weir() throws IOException {
         for (String vip : Office.VIP.both()) {
             try (Datagrams udp = office.client.withoutDontFragment(() -> Datagrams.open(office.client, vip, TO_FAR))) {
                 udp.exchange(5000); // checks that a flow's first datagram may be fragmented

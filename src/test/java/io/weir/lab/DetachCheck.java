@@ -85,7 +85,7 @@ final class DetachCheck {
         assertThat(ids.programs()).isNotEmpty();
     }
 
-    /** Runs {@code weir detach}, and asserts that nothing remains on the host except the files {@code kept}. */
+    /** Runs {@code weir detach}, and asserts that it leaves nothing on the host except the given files. */
     void assertDetachLeavesNothing(RuntimeFile... kept) {
         assertThat(weir.detach()).isNotEmpty();
 

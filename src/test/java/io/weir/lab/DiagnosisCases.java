@@ -152,7 +152,7 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(1)
-    void connections_that_fail_or_end_while_the_node_is_down_are_logged_after_the_restart() throws IOException {
+    void a_restarted_node_logs_the_connections_that_failed_or_ended_during_its_downtime() throws IOException {
         shared.node().kill();
         fail(Site.CLIENT_V4, 95);
         Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 97));
@@ -223,13 +223,13 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(11)
-    void a_proxy_using_SNI_or_the_PROXY_protocol_is_reported_as_failing_until_its_target_answers() throws IOException {
+    void an_unresponsive_target_raises_an_alert_even_with_SNI_or_the_PROXY_protocol() throws IOException {
         Host server = site.serverHost(1);
         Tenant.start(server, "web1", 101);
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
         byte[] hello = Visit.hello("a.test", 0);
         Await.until("both proxies are reported", () -> {
-            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // Weir completes the handshake itself
+            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // connects, as Weir answers the SYN
                 visit.send(hello);
                 fail(Site.CLIENT_V4, 102);
             } catch (IOException failed) {
@@ -259,7 +259,7 @@ abstract class DiagnosisCases extends ExplainCases {
 
     @Test
     @Order(12)
-    void commands_on_a_vrrp_backup_point_out_that_the_traffic_is_on_the_other_node() throws IOException {
+    void the_cli_on_a_vrrp_backup_says_that_the_other_node_has_the_traffic() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(
                 "it is the backup",

@@ -169,8 +169,8 @@ abstract class DirectReturnCases {
     }
 
     /**
-     * Restores the router's MTU and clears the cached path MTUs. The run in the next XDP mode must then repeat path MTU
-     * discovery.
+     * Restores the router's MTU and clears the cached path MTUs, so that path MTU discovery is tested again in the next
+     * XDP mode.
      */
     @AfterParameterizedClassInvocation
     void restoreMtu() {
@@ -209,7 +209,7 @@ abstract class DirectReturnCases {
 
     @Test
     @Order(3)
-    void dsr_health_checks_are_sent_to_the_VIP_and_detect_a_server_that_lacks_the_VIP() {
+    void dsr_health_checks_detect_a_server_that_lacks_the_VIP() {
         Await.until(
                 "the checks have results",
                 () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));

@@ -135,7 +135,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void doctor_skips_a_nat_source_address_until_the_address_hook_has_routed_it_to_this_host() {
+    void doctor_tests_a_nat_source_address_only_after_the_address_hook_has_routed_it_here() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         run(

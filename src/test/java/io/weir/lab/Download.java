@@ -50,7 +50,7 @@ final class Download {
         notifyAll();
     }
 
-    /** Waits until all allowed bytes have arrived. */
+    /** Waits until the download has reached the limit set by {@link #allow}. */
     void awaitAllowed() {
         Await.until("the download continues", () -> {
             synchronized (this) {

@@ -127,7 +127,7 @@ abstract class ExplainCases extends TraceCases {
 
     @Test
     @Order(7)
-    void explain_reports_how_traffic_is_distributed_or_why_it_is_refused() {
+    void the_explain_command_shows_the_chosen_targets_or_the_reason_for_a_refusal() {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
                         "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");

@@ -85,7 +85,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_load_balancers_host_address_as_the_default_source() throws IOException {
+    void the_nat_source_defaults_to_the_host_address_if_the_target_is_behind_a_router() throws IOException {
         assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
         assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
     }

@@ -59,8 +59,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("files")
-    void with_an_imported_configuration_weir_selects_the_same_servers_as_the_original_program(String name)
-            throws Exception {
+    void an_imported_configuration_selects_the_same_servers_as_the_original(String name) throws Exception {
         // Each call of answers() checks the server selection twice: before and after one server dies.
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
@@ -84,7 +83,7 @@ class ImportLabTest {
 
     @ParameterizedTest
     @MethodSource("filesOfProxies")
-    void the_import_warns_wherever_weir_behaves_unlike_the_original_proxy(String name) throws Exception {
+    void the_import_warns_about_every_difference_in_behaviour(String name) throws Exception {
         assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unnamed())
                 .isEmpty();
     }

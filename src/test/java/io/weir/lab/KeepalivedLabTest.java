@@ -135,7 +135,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void probing_an_unused_address_in_the_local_subnet_reports_that_no_host_answers() {
+    void an_unused_on_link_address_is_reported_as_unanswered() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(

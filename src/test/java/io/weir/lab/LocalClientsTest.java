@@ -55,8 +55,8 @@ class LocalClientsTest {
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // Start the node without targets on loopback addresses. Such targets make Weir change sysctls, which could hide
-        // bugs from the first tests.
+        // Start without loopback targets. They make Weir change sysctls, which could mask bugs in the tests that run
+        // first.
         node = office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
@@ -200,7 +200,7 @@ class LocalClientsTest {
         }
     }
 
-    /** The node was already restarted, with the same proxies, by the test with {@code @Order(9)}. */
+    /** Relies on the previous test, which restarted the node with the same proxies. */
     @Test
     @Order(10)
     void a_local_target_still_serves_clients_of_the_other_ip_version_after_a_restart() throws IOException {
@@ -225,7 +225,7 @@ class LocalClientsTest {
      */
     @Test
     @Order(12)
-    void a_wildcard_listener_ignores_unassigned_addresses_in_the_subnet_of_the_loopback_interface() throws IOException {
+    void a_wildcard_listener_on_loopback_ignores_unassigned_addresses() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
@@ -274,7 +274,7 @@ class LocalClientsTest {
     @Test
     @Order(3)
     void a_nat_proxy_without_the_hairpin_option_refuses_loopback_clients() throws IOException {
-        // Only loopback addresses are refused. A local client that connects to the host's eth0 address is served.
+        // As a control, check that a local client is served on the host's eth0 address.
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);

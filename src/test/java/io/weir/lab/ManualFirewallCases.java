@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The requests exceed the backend link's MTU, so that they go through the firewall. The data path hands oversized
-     * packets to the kernel for fragmentation, and the kernel then applies the firewall rules.
+     * Uses requests larger than the backend link's MTU. Weir passes such packets to the kernel, so they go through the
+     * firewall.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -219,7 +219,6 @@ abstract class NatCases {
         assertThat(distribution.probability()).as(distribution.toString()).isGreaterThan(SIGNIFICANCE);
     }
 
-    /** iperf3 uses separate flows for its control connection, its TCP data and its UDP data. */
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void iperf3_works_over_tcp_in_both_directions_and_over_udp(String vip) throws Exception {

@@ -68,10 +68,10 @@ final class Operator {
     }
 
     /**
-     * The current state of the proxy on one port. {@code drained}, {@code down} and {@code cut} are bit masks with one
-     * bit per server. {@code cut} marks the servers with an open circuit breaker.
+     * The current state of the proxy on one port. The int fields are bit masks with one bit per server.
      *
      * @param weights the weight of each server; all are 0 if the port has no proxy
+     * @param cut the servers with an open circuit breaker
      */
     private record Service(int[] weights, int drained, int down, int cut) {
 

@@ -38,8 +38,8 @@ class PairStateTest {
     /**
      * A placeholder target that no test connects to.
      *
-     * <p>Its port must differ from the real servers' ports, because the data path inspects replies from the port of any
-     * known target. A shared port could therefore hide a bug that leaves a real server out of the BPF maps.
+     * <p>It needs a port of its own, because the data path recognizes replies by the ports of known targets. With a
+     * shared port, the tests could pass even if a real server were missing from the BPF maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -114,7 +114,7 @@ class PairStateTest {
 
     @Test
     @Order(3)
-    void the_new_master_stops_counting_closed_connections_even_if_it_missed_their_close_events() throws IOException {
+    void the_new_master_corrects_its_connection_count_after_missing_close_events() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         Conversation kept = service.connect();
         List<Conversation> unreported = List.of(service.connect(), service.connect());
@@ -257,8 +257,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // Wait, so that the two nodes start more than 5 s apart. The test is about to give them the same ID. With this
-        // gap, the cluster always excludes the newer node. Without it, either node could be excluded.
+        // Wait until the peer has run for more than 5 s. If two nodes have the same ID, the cluster needs this age
+        // difference to reliably exclude the newer one.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.

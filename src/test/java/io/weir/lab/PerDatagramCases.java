@@ -53,9 +53,8 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns the VIP for this forwarding mode. Direct server return (DSR) has its own VIP, because the servers
-         * hold the DSR VIP as a local address. If full NAT used that VIP as its source address, the servers would send
-         * their replies to themselves.
+         * Returns the VIP for this forwarding mode. Direct server return needs a separate VIP, because the servers also
+         * hold that address. If full NAT shared it, the servers would send their replies to themselves.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
@@ -119,8 +118,7 @@ abstract class PerDatagramCases {
 
     @ParameterizedTest
     @EnumSource
-    void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers_and_all_are_answered(Way way)
-            throws IOException {
+    void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers(Way way) throws IOException {
         // For direct server return, use a client on the servers' subnet. Replies to a remote client would pass through
         // the load balancer, which is the servers' default gateway.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;

@@ -184,8 +184,8 @@ class PoolTest {
         assertDenied("192.0.2.11");
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
-        // Accept any of the three ports. The persistence entry shows the port of the client's latest connection, but
-        // connections within one kernel tick have the same timestamp.
+        // The persistence entry shows the port of the client's latest connection. Accept any of the three ports,
+        // because the connections may have equal timestamps.
         assertThat(command("persistence"))
                 .anyMatch(line -> line.matches("ftp +192.0.2.10/32 +10.80.1.2:80(07|20|29) .*"));
 
@@ -270,7 +270,7 @@ class PoolTest {
 
     @Test
     @Order(4)
-    void a_proxy_added_by_the_admin_api_works_but_may_not_refer_to_files_or_commands() throws IOException {
+    void the_admin_api_can_add_a_proxy_but_refuses_file_paths_and_commands() throws IOException {
         serve(8012, 1, 2);
         String proxy = """
     {"name": "added", "listen": {"addresses": ["192.0.2.80", "2001:db8::80"], "port": 8012}, "on-unhealthy": "reset",

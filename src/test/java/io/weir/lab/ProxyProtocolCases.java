@@ -156,7 +156,7 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void the_proxy_header_delivers_the_client_address_and_the_vip_without_tcp_retransmissions() throws IOException {
+    void the_proxy_header_reaches_the_server_without_tcp_retransmissions() throws IOException {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip, TO_NGINX);

@@ -61,8 +61,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
      * Opens connections one by one, and counts the answers per server. All connections stay open until the end, so that
      * least-connections balancing has an effect.
      *
-     * @param gapMs the maximum time to wait for an answer before opening the next connection. This limit lets the
-     *     timeouts of unanswered connections overlap.
+     * @param gapMs the maximum time to wait for an answer before opening the next connection, so that unanswered
+     *     connections time out in parallel
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {

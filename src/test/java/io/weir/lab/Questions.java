@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses the test requests for checking that an imported configuration behaves like the HAProxy or nginx original. The
- * requests cover every port on which Weir or the original program listens.
+ * Chooses the requests with which a test compares Weir to HAProxy or nginx after a configuration import. The requests
+ * cover every port on which either program listens.
  */
 final class Questions {
 

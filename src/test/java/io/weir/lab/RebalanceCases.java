@@ -61,11 +61,10 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Each server's final connection count may be off by 5 %, because a client can reconnect to an old server after its
-     * reset.
+     * The test allows a 5 % error in each server's connection count, because a reset client may reconnect to an old
+     * server.
      *
-     * <p>That is rare: during a rebalance, the old servers have only 2 of the 4,099 lookup table slots. The chance of a
-     * false test failure is below 1e-10.
+     * <p>The chance of that is 2 in 4,099 per client, so the chance of a false test failure is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -91,7 +91,7 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two connections must survive. Open them before the others, so that a wrong reset would happen before
+        // These two connections must not be reset. Open them first, so that a faulty idle timeout would hit them before
         // the test ends.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {

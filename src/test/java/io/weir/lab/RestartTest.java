@@ -134,7 +134,7 @@ class RestartTest {
 
     @Test
     @Order(7)
-    void detach_cleans_up_completely_after_a_node_in_generic_xdp_mode_got_sigterm() throws IOException {
+    void detach_cleans_up_completely_after_sigterm_in_generic_xdp_mode() throws IOException {
         detach.stop(node, site.client(), "generic");
         detach.assertDetachLeavesNothing();
     }

@@ -146,8 +146,8 @@ class RevisionsTest {
     @Test
     @Order(5)
     void the_peer_reverts_an_unconfirmed_change_if_the_node_that_made_it_dies() throws IOException {
-        // Apply a change that is rolled back after 6 s unless it is confirmed. Even a slow machine must be able to kill
-        // the node and open a connection in that time.
+        // Apply a change that is rolled back after 6 s unless it is confirmed. That leaves enough time to kill the node
+        // and open a connection, even on a slow machine.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
         NODES[1].kill();
         assertThat(ask(2)).isEqualTo("web1");
@@ -221,7 +221,7 @@ class RevisionsTest {
 
     @Test
     @Order(8)
-    void a_rollback_that_fails_on_one_node_is_undone_on_the_other() throws IOException {
+    void a_rollback_is_cancelled_on_both_nodes_if_it_fails_on_one() throws IOException {
         for (int node = 1; node <= 2; node++) {
             HOSTS[node].run("ip link add extra0 up type veth peer name extra1");
         }
@@ -279,8 +279,7 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void the_check_command_uses_the_stored_configuration_and_warns_about_edits_that_need_a_restart()
-            throws IOException {
+    void weir_check_uses_the_stored_revision_and_warns_if_a_file_edit_needs_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
         String running = Files.readString(file);
         Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
@@ -301,7 +300,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void an_api_change_on_one_node_raises_alerts_on_both_if_configuration_sync_is_disabled() {
+    void without_configuration_sync_an_api_change_raises_alerts_on_both_nodes() {
         // Restart lb-1 without configuration sync, so that the API call changes only lb-1. Then lb-1 must report an
         // unsaved change, and lb-2 must report a configuration mismatch.
         NODES[1].stop();

@@ -147,7 +147,7 @@ class RunningNodeTest {
 
         @Test
         @Order(1)
-        void detach_is_refused_while_the_host_holds_vrrp_vips_even_if_weir_is_stopped() throws IOException {
+        void detach_is_refused_on_the_vrrp_master_even_if_weir_is_stopped() throws IOException {
             Path fifo = site.lab().file("vrrp");
             weir.reconfigure(config(":xdp-mode :tc :vrrp-notify-fifo \"" + fifo + "\"")
                     .replace("{:proxies [", "{:proxies [" + detach.loopbackProxy()));

@@ -38,7 +38,7 @@ class ScrapeTest {
     }
 
     @Test
-    void a_metrics_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind() {
+    void startup_fails_cleanly_if_the_metrics_port_is_in_use() {
         Program other = site.balancer().start("nc", "-l", "127.0.0.1", "9090");
         site.balancer().awaitListening(9090);
 

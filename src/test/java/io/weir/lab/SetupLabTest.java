@@ -53,15 +53,15 @@ class SetupLabTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void setup_from_an_haproxy_file_refuses_a_source_address_that_the_peer_uses(String source) {
+    void an_haproxy_import_fails_if_the_peer_already_has_the_source_address(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
+    /** setup_from_an_haproxy_file_tolerates_an_address_conflict_if_the_peer_runs_weir */
     @Test
-    void setup_from_an_haproxy_file_only_warns_about_an_address_conflict_if_the_peer_runs_weir() throws IOException {
+    void an_address_conflict_does_not_abort_an_haproxy_import_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();
@@ -80,7 +80,7 @@ class SetupLabTest {
     }
 
     @Test
-    void setup_from_scratch_only_warns_if_the_source_address_is_already_in_use() {
+    void a_source_address_conflict_is_only_a_warning_in_a_fresh_setup() {
         String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
         assertThat(setup(plain, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));

@@ -35,8 +35,8 @@ abstract class SharedHostCases {
     abstract void switchTo(XdpMode mode);
 
     /**
-     * Also checks that the nodes do not disturb an unrelated XDP program on the client-side interface. Weir can share
-     * that veth interface, because Weir attaches to veths with TC by default.
+     * Also checks that an unrelated XDP program on the client-side veth is left alone. There is no conflict, because
+     * Weir uses TC on veths by default.
      */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {

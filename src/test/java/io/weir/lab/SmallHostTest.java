@@ -41,8 +41,8 @@ class SmallHostTest {
     }
 
     /**
-     * Returns a configuration in which all proxies share fifty targets. Health checks are configured only to raise
-     * Weir's estimate of its heap usage. They never run.
+     * Returns a configuration in which all proxies share fifty targets. It enables dummy health checks (type :none) to
+     * raise Weir's estimated heap usage.
      */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)

@@ -168,8 +168,7 @@ abstract class SniFaultCases {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
-            // Check that the flood was larger than Weir's table of pending ClientHellos. Only such a flood proves that
-            // SYNs do not fill the table.
+            // The test is meaningful only if the flood had more SYNs than the table of pending ClientHellos can hold.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",

@@ -37,12 +37,12 @@ final class StormLedger {
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Also include the configuration at index then - 1. It may still have been active, because each change is
-        // recorded before Weir applies it.
+        // Start one configuration earlier. That one may still have been active, because each change is recorded before
+        // Weir applies it.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 
-    /** Whether the port has had a proxy at all times since the change with the index {@code then}. */
+    /** Whether the port has had a proxy continuously since the configuration change with the given index. */
     synchronized boolean alwaysOpenSince(int port, int then) {
         List<Integer> all = history.get(port);
         return all.subList(Math.max(0, then - 1), all.size()).stream().allMatch(servers -> servers != 0);

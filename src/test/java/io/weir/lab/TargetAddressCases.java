@@ -40,8 +40,8 @@ abstract class TargetAddressCases {
     private static final int TO_BACK = 91;
 
     /**
-     * The port of the second link-local server. Both servers have the same link-local address, and packets carry no
-     * IPv6 zone. So the servers need different ports, or Weir could not tell their replies apart.
+     * The port of the second link-local server. Both servers have the same address, and packets carry no IPv6 zone. So
+     * only the port lets Weir tell their replies apart.
      */
     private static final int BEHIND_PORT = 8081;
 

@@ -81,8 +81,8 @@ class TunnelRulesTest {
     }
 
     /**
-     * Runs {@code weir backend}. The IPv6 proxy needs a separate process, because Java sees only the IPv6 addresses in
-     * the network namespace of its own process.
+     * Runs {@code weir backend}. For the IPv6 proxy "b-6", starts a new JVM, because this JVM cannot see IPv6 addresses
+     * in another network namespace.
      */
     private Program.End backend(String proxy, String... options) {
         String[] words = Stream.concat(

@@ -92,10 +92,7 @@ final class Weir {
         Await.until("the cached next hops are discarded", () -> setting("generation") != before);
     }
 
-    /**
-     * Returns the per-second packet counter of the trace's rate limiter. When traffic stops, the counter keeps its last
-     * value.
-     */
+    /** Returns the number of packets traced in the latest second that had traffic. */
     long packetsTracedInLastSecond() {
         return mapField("budgets", DiagnosisAbi.BUDGET_TRACE, "used");
     }

@@ -44,7 +44,7 @@ class AlignmentTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void matching_the_elements_of_two_random_lists_gives_the_same_indices_as_a_linear_search(long seed) {
+    void list_alignment_finds_the_same_indices_as_a_linear_search(long seed) {
         Random random = new Random(seed);
         List<Object> all =
                 new ArrayList<>(Stream.generate(Object::new).limit(20).toList());

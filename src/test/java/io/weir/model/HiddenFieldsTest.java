@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 class HiddenFieldsTest {
 
     /**
-     * Maps a record class to the classes that may call its constructors. These records store extra fields in an {@link
-     * AnnotatedList}, and a constructor call can lose those fields. All other code must use the {@code with} methods.
+     * For each record class, lists the classes that may call its constructors. All other code must use the {@code with}
+     * methods, because a constructor can lose the extra fields kept in an {@link AnnotatedList}.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.ofEntries(
             Map.entry(Proxy.class, List.of("ProxyKeys", "Flags")),
@@ -99,7 +99,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void only_approved_classes_call_record_constructors_that_can_lose_fields() {
+    void only_approved_classes_may_call_lossy_record_constructors() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
@@ -120,7 +120,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void the_scan_for_forbidden_constructor_calls_finds_direct_calls_and_method_references() {
+    void forbidden_constructor_calls_are_detected_even_as_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -139,8 +139,7 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // Also allow BackupMarks. It uses AnnotatedList but is not a record, and the CREATORS map lists only
-                // records.
+                // BackupMarks may also use AnnotatedList. It is missing from CREATORS, which lists only records.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());
@@ -195,9 +194,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a copy method such as {@code withPort(int)} once for each getter of the matching type, passing the getter's
-     * value. Returns all copies. Trying every getter is necessary, because the test does not know which one belongs to
-     * the method.
+     * Returns copies of a record, made with a method such as {@code withPort(int)}. The test does not know which field
+     * the method sets, so it calls the method with each getter value of the right type.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -22,8 +22,8 @@ final class BindingRace {
     private static final int FIRST_PORT = 20_000;
 
     /**
-     * The number of races per connection. Client data races first with the target's SYN-ACK, and then with the target's
-     * ACK of the ClientHello.
+     * Each connection tests two races: client data against the target's SYN-ACK, and client data against the ACK of the
+     * ClientHello.
      */
     private static final int ROUNDS = 2;
 

@@ -306,8 +306,8 @@ final class BindingRows {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // "shifted" is the connection as the target sees it. The data path lowers the initial sequence number to make
-        // room for the PROXY header before the client's bytes.
+        // Build the connection as the target sees it, with the PROXY header before the client's bytes. The data path
+        // lowers the initial sequence number by the header's length.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

@@ -95,7 +95,7 @@ final class Caller {
         return bytes(0, stream.length);
     }
 
-    /** Returns a segment with this range of the buffered client data, as the data path resends it. */
+    /** Returns the segment in which the data path resends this range of the client's data. */
     Packet fed(int from, int to) {
         return bytes(from, to).withIdentification(0);
     }
@@ -241,7 +241,8 @@ final class Caller {
     }
 
     /**
-     * Expects the data path to drop the packet in {@code step}, and to send the buffered client data to the target.
+     * Expects the packet in {@code step} to trigger the sending of the buffered client data. The packet itself is
+     * dropped.
      *
      * @param segments the segments that the target must receive
      */

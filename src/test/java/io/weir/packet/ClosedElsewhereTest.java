@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_change_of_the_fin_and_rst_flags_of_a_flow_is_reported_to_peers_once() {
+    void peers_get_one_report_for_each_change_of_the_fin_and_rst_flags() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -101,7 +101,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_flow_gets_three_tcp_probes_after_a_takeover_and_three_more_after_a_fin() {
+    void an_idle_flow_is_probed_three_times_after_a_takeover_or_a_fin() {
         runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);
@@ -207,7 +207,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_fin_reported_by_a_peer_is_recorded_even_after_this_node_took_over_the_dsr_flow() {
+    void a_peer_can_still_report_a_fin_after_this_node_takes_over_a_dsr_flow() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 

@@ -18,9 +18,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Test cases for a new connection that has the same addresses and ports as an earlier one, at an SNI listener. If the
- * new connection completes its handshake, it replaces the earlier one. Spoofed packets, which cannot complete a
- * handshake, must not affect the earlier connection.
+ * Test cases for port reuse at an SNI listener. A new connection with the same addresses and ports replaces the old
+ * one, but only after completing its handshake. Spoofed packets must therefore not affect the old connection.
  */
 final class ContestRows {
 
@@ -157,9 +156,9 @@ final class ContestRows {
     }
 
     /**
-     * Opens {@code next} on the same ports as {@code earlier}, which the target still considers open. The target
-     * answers the SYN with a challenge ACK (RFC 5961 section 4.2). The data path must then reset {@code earlier} and
-     * resend the SYN immediately.
+     * Opens a new connection while the target still has an old one on the same ports. The target answers the SYN with a
+     * challenge ACK (RFC 5961 section 4.2). The data path must then reset the old connection and resend the SYN
+     * immediately.
      */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);

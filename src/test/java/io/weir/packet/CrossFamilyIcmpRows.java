@@ -201,9 +201,7 @@ final class CrossFamilyIcmpRows {
         return Arrays.copyOf(whole, whole.length - Math.max(0, packet.transportBytes().length - bytes));
     }
 
-    /**
-     * Builds an ICMP error from a router. {@code end} selects the router on the client's side or on the target's side.
-     */
+    /** Builds an ICMP error from the router at the given end of the connection. */
     private static Packet error(End end, Header header, byte[] quote) {
         return Packet.between(
                 end.family(),

@@ -168,8 +168,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, the result has the last two 32-bit words swapped, which causes a collision
-     * in the address hash that flow records store.
+     * Returns a different address. For IPv6, swaps the last two 32-bit words, so that both addresses have the same hash
+     * in a flow record.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

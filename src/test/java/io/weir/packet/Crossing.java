@@ -158,7 +158,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             return result.network().length <= LARGEST_WITHOUT_DF ? result.withoutDontFragment() : result;
         }
 
-        /** Returns the fragments that the other end must receive if a datagram is split into fragments of this size. */
+        /** Returns the expected output: the translated datagram, split into fragments of this size. */
         List<Packet> translatedPieces(Packet datagram, int bytes) {
             return translated(datagram)
                     .withIdentification(datagram.identification() & 0xffff)

@@ -43,8 +43,8 @@ public final class DataPath implements AutoCloseable {
     private static final int CONTROL_BLOCK_BYTES = 20;
 
     /**
-     * BPF_F_TEST_SKB_CHECKSUM_COMPLETE of newer kernels: simulates a NIC that computed the checksum over the packet.
-     * The kernel returns EBADMSG if a program changes the packet without adjusting this checksum.
+     * The flag BPF_F_TEST_SKB_CHECKSUM_COMPLETE (newer kernels only). It simulates a NIC that checksums the whole
+     * packet. The run fails with EBADMSG if the program changes the packet but not that checksum.
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
@@ -152,8 +152,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Adds an IP address to this host while {@code steps} runs. The address is not written to the BPF maps, which
-     * simulates a stopped control plane.
+     * Runs the steps with an extra IP address on this host. To simulate a stopped control plane, the address is not
+     * written to the BPF maps.
      */
     void withLocalAddress(IpAddress address, Runnable steps) {
         surroundings.change("ip route add local " + address + " dev lo table local");

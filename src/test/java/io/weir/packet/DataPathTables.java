@@ -178,16 +178,15 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP
                 && !TablesDecoder.isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            // UDP flows reuse the ACKNOWLEDGMENT field for a timestamp: when the target's availability was last
-            // checked.
+            // In a UDP flow, ACKNOWLEDGMENT is a timestamp too: the time of the last target availability check.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
         earlier(FlowAbi.Flow.LAYOUT.field("hop_checked"), flow, jiffies / MOMENT);
     }
 
     /**
-     * Runs {@code work} while flow expiry is paused. Otherwise {@code work} could restore a flow that has just expired,
-     * because it reads whole buckets of the flow table and writes them back.
+     * Runs a task with flow expiry paused. The task reads whole buckets of the flow table and writes them back, which
+     * could otherwise revive a flow that has just expired.
      */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();

@@ -29,7 +29,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_segment_from_the_client_of_a_deleted_flow_resets_both_ends(Family family) {
+    void after_a_flow_is_deleted_a_segment_from_the_client_resets_both_ends(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -93,7 +93,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_full_nat_a_segment_from_the_target_of_a_deleted_flow_resets_both_ends(Family family) {
+    void after_a_full_nat_flow_is_deleted_a_segment_from_the_target_resets_both_ends(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated connection = Translated.usual(story).connects();
@@ -220,7 +220,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void records_of_flows_deleted_by_an_operator_are_evicted_when_the_table_fills(Family family) {
+    void a_full_table_evicts_the_leftover_records_of_manually_deleted_flows(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));

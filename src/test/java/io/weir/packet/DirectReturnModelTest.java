@@ -27,9 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests random packet sequences in direct server return against a model that predicts each output frame. Targets and
- * tunnels change, and forged SYNs evict flows from a small table. The table holds both local flows and flows that were
- * replicated from a peer.
+ * Tests direct server return with random packet sequences. A model predicts each output frame. During the test, targets
+ * and tunnels change, and forged SYNs evict flows. The small flow table holds both local and replicated flows.
  */
 @KernelTest
 class DirectReturnModelTest extends SurroundedTest {

@@ -45,7 +45,7 @@ class ExpiryRaceTest extends SurroundedTest {
         }
     }
 
-    /** Runs {@code work} on a new thread, because a new thread inherits the caller's network namespace. */
+    /** Runs the task on a new thread, which inherits the caller's network namespace. */
     private static void start(Runnable work) {
         Thread.ofPlatform().start(work);
     }

@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) expects one active flow less on TARGET. The expiry timer above caused that decrease, but
-            // the test only checks the counters with this next packet.
+            // The counters were last checked before the first flow timed out. So this step must also expect the end of
+            // that flow, with ending(TARGET).
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // This RST must not count as a target failure, because only an RST in a flow's first second does. If the
-            // flow's age had wrapped around, the RST would be counted.
+            // Check that the flow still looks old. If its age had wrapped around to under a second, this RST would be
+            // counted as a target failure.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -332,7 +332,7 @@ class ExpiryTest extends SurroundedTest {
         run(family, story -> {
             Packet syn = story.syn(CLIENT, VIP);
             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-            story.asks(story.udp(OTHER_CLIENT, VIP)); // an unanswered datagram is not a failed handshake
+            story.asks(story.udp(OTHER_CLIENT, VIP)); // UDP has no handshake, so it must not count as a failure
             story.later(Setup.UDP_SECONDS + 1);
             Packet young = story.syn(OTHER_CLIENT, VIP);
             story.client(young).counting(Count.SYNS).sent(story.forwarded(young));
@@ -348,7 +348,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_on_the_wrong_interface_is_not_counted_as_a_handshake_timeout(Family family) {
+    void no_handshake_timeout_is_counted_if_the_syn_ack_arrived_on_the_wrong_interface(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);

@@ -257,10 +257,10 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case for packets that the data path must leave to the kernel's stack.
+     * Returns a test case for packets that the data path must pass to the kernel's stack.
      *
-     * <p>Requests are translated first, but replies are not. A translated reply would have the VIP as its source, and
-     * the kernel drops incoming packets that have a local source address.
+     * <p>Requests are passed on after NAT, and replies before NAT. After NAT, a reply would have a local source address
+     * (the VIP), so the kernel would drop it.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

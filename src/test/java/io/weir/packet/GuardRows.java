@@ -168,7 +168,7 @@ final class GuardRows {
         return story.tcp(CLIENT, VIP, flags).outOf(CLIENT.address(story.family()), port);
     }
 
-    /** The target answers a SYN from the given client port. */
+    /** Sends the target's SYN-ACK to the given client port. */
     private static void answered(Story story, int port) {
         Packet synAck = story.synAck(TARGET, CLIENT).toward(CLIENT.address(story.family()), port);
         story.leaves(story.target(synAck), story.returned(synAck));

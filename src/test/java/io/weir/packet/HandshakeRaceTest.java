@@ -29,8 +29,8 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports, each with one flow. It is small because the test's flow table has only one bucket.
-     * That bucket must hold all flows, even with IPv6, plus one record for a duplicate packet.
+     * The number of client ports, each with one flow. The test's flow table has a single bucket, which must fit this
+     * many IPv6 flows plus one duplicate.
      */
     private static final int PORTS = 7;
 

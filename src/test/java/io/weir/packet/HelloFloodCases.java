@@ -72,7 +72,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void a_connection_evicted_in_mid_client_hello_is_reset_when_the_remaining_bytes_arrive() {
+    void a_connection_is_reset_if_its_partial_client_hello_was_evicted() {
         // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
         // only if the client resends the whole ClientHello.
         times(1, random -> {
@@ -97,7 +97,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     /**
-     * Opens a connection, sends part of its ClientHello, and runs {@code then}. Finally evicts the connection by
+     * Opens a connection, sends part of its ClientHello, and runs the callback. Finally evicts the connection by
      * filling the table of pending ClientHellos.
      */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {

@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may connect to a target now. It may if {@link #mustCall} is true. A connection that is
-     * bound for the default target may also be connected earlier, from its first byte on.
+     * Whether the data path may connect to a target now. Normally it waits for {@link #mustCall}. For the default
+     * target, the client's first byte is enough.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -157,8 +157,8 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s. This keeps the total time clear of all timeout values, where the
-                    // test would be flaky.
+                    // Pause for a multiple of 0.35 s, so that the clock never lands exactly on a timeout. That would
+                    // make the test flaky.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;
@@ -180,7 +180,7 @@ class HelloTest extends HelloFloodCases {
         return countedOnce(conversation);
     }
 
-    /** Closes the connection, with no more packet loss. Checks that all data has arrived in both directions. */
+    /** Closes the connection over a lossless network. Checks that all data has arrived in both directions. */
     private static Outcome closes(Conversation conversation, int length) {
         for (int round = 0; round < 20 && !conversation.isClosed(); round++) {
             if (round > 1) {

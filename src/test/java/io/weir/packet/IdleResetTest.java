@@ -59,8 +59,8 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            // Send a packet too soon to update the flow's last-seen time, which changes at most once a second. The
-            // connection must nevertheless stay open for a full timeout after this packet.
+            // The last-seen time changes at most once a second, so this packet does not update it. The connection must
+            // still stay open for a full timeout after the packet.
             story.asks(story.tcp(CLIENT, VIP, ACK));
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
@@ -149,7 +149,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_reset_makes_room_on_a_target_that_is_at_its_connection_limit() {
+    void resetting_an_idle_connection_lets_a_full_target_accept_a_new_one() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT).withLimits(Map.of(TARGET, 1)));
             story.node(setup -> Pooling.inTurns(setup, TARGET));
@@ -162,7 +162,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_connection_is_reset_even_if_its_timeout_exceeds_the_normal_lifetime_of_a_flow_record() {
+    void an_idle_connection_is_reset_even_with_a_timeout_longer_than_the_flow_retention_time() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -180,8 +180,8 @@ class IdleResetTest extends SurroundedTest {
             story.carriedByPeer(TCP);
             expireAfter(story, 2 * TIMEOUT);
             assertThat(story.path().shadows().claim(PeerFlows.PEER, _ -> true)).isOne();
-            // This node has seen no packet yet. The connection may still be active through the peer, so it must not be
-            // reset as idle.
+            // This node has taken over the flow, but has seen none of its packets. They may still pass through the
+            // peer, so the flow must not be reset as idle.
             expireAfter(story, 2 * TIMEOUT);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
             story.path()
@@ -194,7 +194,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_that_is_active_on_this_node_survives_an_idle_reset_by_a_peer() {
+    void an_active_connection_survives_even_if_a_peer_resets_it_as_idle() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, DUE);
@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void deleting_a_connection_on_a_peer_ends_it_on_this_node_even_if_it_is_active() {
+    void a_peer_can_delete_a_connection_that_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

@@ -34,9 +34,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /**
-     * The minimum size of a Maglev table. With fewer slots, the data path would not read the group's list of targets.
-     */
+    /** The minimum size of a Maglev table. The data path uses a group's target list only from this size up. */
     private static final int LISTED = 64;
 
     /**
@@ -120,8 +118,8 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
-        // Build the VIP filter from both the current and the previous VIPs. The data path skips packets to other
-        // addresses, and a handshake must be able to finish after its listener is removed.
+        // Keep the previous VIPs in the VIP filter, so that a handshake can finish after its listener is removed. The
+        // data path ignores addresses outside the filter.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -228,8 +226,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // Stretch the Maglev table to at least LISTED slots, or the data path would ignore the group's list of
-                // targets. [A, B] becomes [A, A, ..., B, B, ...], so every flow still gets the same target.
+                // The data path ignores the target list of a small Maglev table, so enlarge the table. [A, B] becomes
+                // [A, A, ..., B, B, ...], which keeps every flow's target the same.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);

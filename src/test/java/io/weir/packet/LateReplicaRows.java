@@ -72,10 +72,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Returns two test cases for a packet of an unknown connection. A standalone node resets the connection, while a
-     * node with a peer waits for a replica.
+     * Returns two test cases for a packet of an unknown connection. A standalone node resets the connection. A node
+     * with a peer waits for a replica.
      *
-     * @param configure sets up a listener that cannot forward a connection without having seen its SYN
+     * @param configure sets up a listener that cannot adopt connections mid-stream
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
@@ -113,8 +113,8 @@ final class LateReplicaRows {
     }
 
     /**
-     * Runs {@code work} with the peer's entry temporarily cleared from the BPF map. Test cases share one data path, so
-     * an earlier case may have registered a peer.
+     * Runs a task as if this node had no peer. An earlier test case may have registered one, because all cases share
+     * one data path.
      */
     private static void withoutPeers(Story story, Runnable work) {
         BpfMap peers = story.path().objects().map(MapShape.SHADOW_OWNERS);
@@ -128,10 +128,11 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and sets the age of all entries in the map "failure_marks". That map tracks unknown
-     * connections while they wait up to one second for a replica from a peer.
+     * Enables replication, and fills the map "failure_marks" with entries of the given age. Each entry stands for a
+     * connection that waits for a peer's replica.
      *
-     * @param ageSeconds the age to set. Entries older than one second are free, so 0 simulates a full map
+     * @param ageSeconds 0 simulates a full map; more than 1 simulates an empty map, because entries expire after a
+     *     second
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

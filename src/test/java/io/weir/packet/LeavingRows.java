@@ -178,11 +178,11 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK, which suggests that this client port is already
-                            // connected directly to TARGET.
+                            // TARGET sent data instead of a SYN-ACK, so it probably has a direct connection from this
+                            // client port.
                             //
-                            // A retransmitted SYN should therefore go to another target. While there is no other
-                            // target, the SYN still goes to TARGET, in case the direct connection has ended.
+                            // The next SYN still goes to TARGET, the only target, in case that connection has ended.
+                            // Once OTHER_TARGET is added, the SYN goes there.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

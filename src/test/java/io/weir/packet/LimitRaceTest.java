@@ -28,7 +28,7 @@ class LimitRaceTest extends SurroundedTest {
     private final AtomicInteger opened = new AtomicInteger();
 
     @Test
-    void two_CPUs_that_share_a_rate_limit_do_not_each_get_the_full_burst() {
+    void two_CPUs_together_stay_within_one_shared_rate_limit() {
         surroundings.inside(() -> {
             try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                     ExecutorService second = Executors.newSingleThreadExecutor()) {

@@ -14,10 +14,7 @@ import java.util.Map;
  */
 final class OfferRows {
 
-    /**
-     * TCP options with only an MSS. A Linux server that uses SYN cookies replies with these if the SYN had no
-     * timestamps.
-     */
+    /** SYN-ACK options with only an MSS. Linux sends these with a SYN cookie if the SYN had no timestamps. */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 
     private OfferRows() {}

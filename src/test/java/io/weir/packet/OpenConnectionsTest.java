@@ -61,7 +61,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void a_reset_connection_counts_as_closed_unless_its_traffic_continues() {
+    void a_connection_counts_as_open_again_if_traffic_continues_after_a_client_rst() {
         run(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));

@@ -229,7 +229,7 @@ final class PerDatagramFeatureRows {
         }
     }
 
-    /** Adds a copy of TARGET with another address to the table of targets, and returns that address. */
+    /** Adds a target that differs from TARGET only in its address, and returns the new address. */
     private static IpAddress addTarget(Story story, int n) {
         IpAddress first = TARGET.address(story.family());
         IpAddress address = new IpAddress(story.family(), first.high(), first.low() + 100 + n);

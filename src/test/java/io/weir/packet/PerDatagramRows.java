@@ -80,9 +80,9 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // Pause, so that OTHER_TARGET gets a datagram only about every 0.4 s. Its datagrams then often
-                        // take the slow path, which handles flow records older than 0.25 s. The busier TARGET mostly
-                        // stays on the fast path.
+                        // Pause to exercise both paths. Flow records older than 0.25 s need the slow path. OTHER_TARGET
+                        // gets a datagram about every 0.4 s, so it often takes that path; the busier TARGET rarely
+                        // does.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);

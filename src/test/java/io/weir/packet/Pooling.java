@@ -134,8 +134,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     /**
      * Clears the load balancing state in the BPF maps before a test changes the options.
      *
-     * @param next the new options; with {@link #NONE}, only the persistence entries and the targets' loads need
-     *     clearing
+     * @param next the new options; if they are {@link #NONE}, only the maps PERSISTENCE and LOADS are cleared
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));
@@ -156,7 +155,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
                 .forEach(SpareObjects::empty);
     }
 
-    /** The entries of a map, without array elements that are all zero. */
+    /** Returns the map's entries that have a nonzero value. */
     private static Map<MemorySegment, MemorySegment> entries(BpfMap map, Arena arena) {
         Map<MemorySegment, MemorySegment> all = new HashMap<>();
         MemorySegment zero = arena.allocate(map.valueSize(), 8);

@@ -49,8 +49,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The jiffies per second that tests configure. The kernel's real rate is at most 1,000, so timeouts take at least
-     * 1,000 times longer and never fire by accident. Tests age their flows explicitly instead.
+     * A fake tick rate, at least 1,000 times the kernel's. It makes timeouts so long that they never fire by accident.
+     * Tests age their flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** Builds replicated flows, and reads the tables, counters and events that the replication commands change. */
+/** Base class for replication tests. Builds replicated flows, and reads the tables, counters and events. */
 abstract class ShadowsFixture extends SurroundedTest {
 
     static List<FlowRecord> many(Story story, int count) {

@@ -100,7 +100,7 @@ class ShadowsTest extends ShadowTakeoverCases {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = story.tcp(CLIENT, VIP, ACK);
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
-            // The client's packet made this node the flow's owner, so a handover between two peers has no effect.
+            // This node took the flow over when the packet arrived. A later handover between peers is ignored.
             shadows.handOver(OTHER_PEER, PEER, List.of(flow));
             assertThat(shadows.size()).isZero();
         });
@@ -131,7 +131,7 @@ class ShadowsTest extends ShadowTakeoverCases {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void if_two_peers_report_different_connections_from_one_client_port_the_newer_connection_is_kept(Family family) {
+    void the_newer_connection_wins_if_two_peers_report_the_same_client_port(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));

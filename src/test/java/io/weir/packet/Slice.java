@@ -12,8 +12,8 @@ public record Slice(int group, Family family) {
     /**
      * Returns the target indices of this group and address family.
      *
-     * @param taking true selects the targets that accept new connections; false selects those that only serve existing
-     *     UDP flows
+     * @param taking if true, returns the targets that accept new connections. If false, returns the targets that only
+     *     serve existing UDP flows
      */
     public List<Integer> members(Setup setup, boolean taking) {
         List<Integer> table = setup.slots().getOrDefault(this, List.of());

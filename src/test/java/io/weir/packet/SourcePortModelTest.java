@@ -256,8 +256,8 @@ class SourcePortModelTest extends SurroundedTest {
         /**
          * Advances the clock by 0.3 s, which is too little to time out a handshake.
          *
-         * <p>Does nothing while any connection is CLOSED, because the data path reopens a connection if a packet
-         * arrives a second or more after its RST.
+         * <p>The clock stands still while any connection is CLOSED. Otherwise a packet could arrive a second or more
+         * after the RST, which would reopen that connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

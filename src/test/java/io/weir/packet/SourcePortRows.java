@@ -124,9 +124,8 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Age the first three flows, so that later flows may take their NAT ports. Later
-                                    // flows may need to, because the random search for a free port can miss the last
-                                    // few.
+                                    // The random search may miss the last free NAT ports. Age the first three flows, so
+                                    // that later flows can take their ports instead.
                                     story.later(3);
                                 }
                             }

@@ -52,7 +52,7 @@ final class SpareObjects {
         Optional.ofNullable(SPARE.put(connections, objects)).ifPresent(BpfObjects::close);
     }
 
-    /** Zeroes an array, or removes all entries of another kind of map. */
+    /** Removes all entries from a BPF map. An array map is zeroed instead. */
     static void empty(BpfMap map) {
         int entries = map.info().maxEntries();
         if (map.info().type() == MapInfo.RINGBUF) {

@@ -118,7 +118,7 @@ public final class Step {
         check(Hook.Verdict.SENT, expected);
     }
 
-    /** The counterpart of {@link #sentTo} for a packet from the target. */
+    /** Expects a reply from the target to be counted, and forwarded as the frame {@code expected}. */
     void sentFrom(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
             counting(target, Count.PACKETS_REPLY).counting(target, Count.BYTES_REPLY, packet.network().length);
@@ -252,7 +252,7 @@ public final class Step {
     /**
      * Returns the source IP address of the input frame.
      *
-     * @param expected the expected output packet; used only for its number of VLAN tags, which the input frame shares
+     * @param expected the expected output packet, which has as many VLAN tags as the input frame
      */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);

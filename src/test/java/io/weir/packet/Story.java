@@ -131,10 +131,7 @@ public final class Story {
         return tcp(from, to, SYN | ACK, TARGET_ISN, CLIENT_ISN + 1);
     }
 
-    /**
-     * Returns a UDP datagram that is large enough for the XDP program. XDP passes a packet on to TC if its IP payload
-     * is shorter than a TCP header.
-     */
+    /** Returns a UDP datagram that is at least as long as a TCP header. XDP leaves shorter datagrams to TC. */
     public Packet udp(Role from, Role to) {
         return udp(from, to, 13);
     }
@@ -178,8 +175,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // Normalize a TCP checksum of 0xffff, which is how XDP writes zero, to the expected 0x0000. With SNI routing,
-        // any checksum can be zero by chance, because SYN cookies vary with the time.
+        // XDP writes a TCP checksum of zero as 0xffff, but the tests expect 0x0000, so convert it. With SNI routing,
+        // any checksum can be zero by chance, because SYN cookies depend on the time.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());

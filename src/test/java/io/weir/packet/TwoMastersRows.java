@@ -153,11 +153,8 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case in which the data path must not mistake {@code packet} for another VRRP master's address
-     * announcement.
-     *
-     * <p>The case checks that a later neighbour solicitation still passes. After a real announcement, the solicitation
-     * would be dropped.
+     * Returns a test case for a packet that only resembles another VRRP master's announcement. A later neighbour
+     * solicitation must pass. After a real announcement, the data path would drop it.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

@@ -103,8 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // Simulate a table with a capacity of 4 flows, so that UDP may use 2. The high watermark is
-                            // 3/4 of the capacity.
+                            // A high watermark of 3 simulates a table for 4 flows. UDP may use half of the table, so 2
+                            // flows.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);

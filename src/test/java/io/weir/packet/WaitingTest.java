@@ -42,7 +42,7 @@ class WaitingTest extends SurroundedTest {
     /** The TC return code TC_ACT_SHOT. */
     private static final int DROPPED = 2;
 
-    /** The offset of cb[3] in struct __sk_buff, which holds the time at which a fragment began to wait. */
+    /** The offset of cb[3] in struct __sk_buff. cb[3] holds the time when a fragment was queued. */
     private static final int SINCE = 60;
 
     @ParameterizedTest
@@ -146,8 +146,7 @@ class WaitingTest extends SurroundedTest {
     }
 
     /**
-     * Makes the fragment queue look idle for two seconds. The data path then assumes that the queued fragments were
-     * lost.
+     * Backdates the fragment queue's last activity by two seconds, so that the data path considers its fragments lost.
      */
     private static void beSilent(Story story) {
         try (Arena arena = Arena.ofConfined()) {

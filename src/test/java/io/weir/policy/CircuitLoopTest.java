@@ -89,9 +89,8 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each time the breaker is half-open, it may admit 3 trial connections plus one second of traffic, because it
-        // reads the counters only once a second. One second of traffic is 20 / 4 connections: the clients open 20, and
-        // a half-open breaker admits a quarter of them.
+        // Each half-open phase should admit 3 connections. The breaker reads its counters only once a second, so it can
+        // admit one more second of traffic. That is a quarter of the clients' 20 connections per second.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CircuitTest {
 
     /**
-     * This circuit breaker opens after 5 errors within a minute. If that minute had 10 or more connections, at least 50
-     * % of them must also have failed. The breaker stays open for 30 seconds, and then admits 3 trial connections.
+     * Opens after 5 errors within a minute. With 10 or more connections in that minute, the error rate must also reach
+     * 50%. The breaker stays open for 30 seconds, and then admits 3 trial connections.
      */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));

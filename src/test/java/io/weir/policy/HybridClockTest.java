@@ -48,7 +48,7 @@ class HybridClockTest {
     }
 
     @Test
-    void a_peers_timestamp_far_in_the_future_does_not_advance_the_local_clock() {
+    void a_far_future_timestamp_from_a_peer_does_not_advance_the_local_clock() {
         HybridTime farAhead = new HybridTime(1_000 + 60_001, 0, TWO);
         HybridClock clock = HybridClock.of(ONE).ticked(1_000).heard(farAhead, 1_000);
 

@@ -29,7 +29,7 @@ class ImbalanceTest {
 
     @ParameterizedTest
     @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
-    void a_target_is_balanced_if_its_connection_count_is_off_by_at_most_one_or_by_at_most_five_percent(
+    void a_balanced_target_may_deviate_from_its_share_by_one_connection_or_five_percent(
             String open, boolean isBalanced) {
         assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
                 .isEqualTo(isBalanced);
@@ -46,7 +46,7 @@ class ImbalanceTest {
     }
 
     @Test
-    void a_rebalance_scales_down_the_connection_resets_per_target_if_the_total_exceeds_the_limit() {
+    void a_rebalance_reduces_the_resets_of_all_targets_proportionally_to_fit_the_limit() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);

@@ -71,7 +71,7 @@ class LeastConnectionsLoopTest {
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // "furthest" is the amplitude of the current oscillation, on a logit scale. The target starts with 100 % of the
+        // Track the amplitude of the current oscillation, on a logit scale. The target starts with 100 % of the
         // connections, but logit(100 %) is infinite. So start with logit(99.9 %), which is about ln(1000).
         double furthest = Math.log(1000);
         boolean above = true;

@@ -15,9 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeastConnectionsTest {
 
     /**
-     * Each row has a description, the targets, whether the algorithm uses weights, and the expected result of one
-     * update. A target is written as {@code connections/weight}. The result is each target's percentage of new
-     * connections.
+     * The columns are: a description, the targets as {@code connections/weight}, whether weights are used, and each
+     * target's expected percentage of new connections after one update.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -42,7 +41,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_target_that_is_removed_and_added_again_restarts_from_its_configured_weight() {
+    void removing_a_target_discards_its_weight_adjustment() {
         LeastConnections uneven = LeastConnections.START;
         for (int i = 0; i < 20; i++) {
             uneven = uneven.after(loads("100/1 1/1"), true);

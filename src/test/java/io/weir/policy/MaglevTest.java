@@ -29,7 +29,7 @@ class MaglevTest {
                 .isEqualTo(endpoints(targets, Maglev.slots(Maglev.names(targets), weights, 4099)));
     }
 
-    /** Do not change the expected values, or nodes of different versions will send one flow to different targets. */
+    /** The expected values must never change, because nodes of all versions must pick the same target for a flow. */
     @Test
     void the_maglev_table_is_the_same_in_every_process_and_version() {
         int[] slots = Maglev.slots(Maglev.names(targets(3)), new int[] {50, 30, 20}, 4099);
@@ -53,8 +53,7 @@ class MaglevTest {
 
     @Test
     void targets_on_the_same_host_get_different_hash_keys() {
-        // If two targets have the same IP address, the hash key of the target with the higher port gets the suffix
-        // "#2".
+        // Two targets share the address 10.0.0.1. The one with the higher port gets the suffix "#2".
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -72,12 +71,12 @@ class MaglevTest {
     }
 
     /**
-     * Removes one target from a Maglev table of equally weighted targets. The other targets should keep their slots.
-     * The slots that they lose must total less than 2 % of the table.
+     * Removes one of several equally weighted targets. Apart from that target's slots, less than 2 % of the Maglev
+     * table may change.
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})
-    void removing_a_target_changes_few_maglev_slots_of_the_remaining_targets(int count) {
+    void the_other_targets_keep_most_of_their_maglev_slots_when_one_is_removed(int count) {
         List<Endpoint> targets = targets(count);
         int size = TableSize.choices(IntStream.generate(() -> 1).limit(count).toArray())
                 .getFirst();

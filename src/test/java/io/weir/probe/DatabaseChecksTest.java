@@ -156,7 +156,7 @@ class DatabaseChecksTest {
             """)
     void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
             String keys, String type, String state, boolean passes, String message) {
-        // The error 42501 (access denied) must not fail the health check, unless the check configures a user or role.
+        // The error 42501 (access denied) fails the health check only if the check specifies a user or role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);

@@ -199,7 +199,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_dns_answer_is_refused_until_there_is_enough_memory_for_its_addresses() {
+    void a_dns_answer_is_accepted_only_if_its_addresses_fit_in_memory() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
         watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));

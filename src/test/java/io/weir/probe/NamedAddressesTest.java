@@ -12,11 +12,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests which addresses of a host name are used after a series of DNS answers.
  *
- * <p>The test table separates answers by commas, and shows only the last byte of each address. For example, {@code 1 2,
- * 2, -} means three answers: addresses 1 and 2, then only address 2, then no address.
+ * <p>In the table, commas separate the answers, and each number is an address. For example, {@code 1 2, 2, -} means
+ * three answers: addresses 1 and 2, then only address 2, then no address.
  *
- * <p>By default, an answer counts as a partial list of the name's addresses. To mark an answer as complete, a row
- * starts it with the address 0.
+ * <p>An answer that starts with 0 is treated as the complete address list. Other answers may be partial.
  */
 class NamedAddressesTest {
 

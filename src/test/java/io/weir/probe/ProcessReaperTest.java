@@ -57,7 +57,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void stopping_the_node_kills_all_children_of_the_check_program_and_records_no_failure() throws Exception {
+    void shutdown_kills_the_children_of_a_check_program_without_failing_the_check() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         checks.close();
         awaitEnd(children);
@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void when_a_check_program_exits_normally_its_child_processes_are_killed_except_for_daemons() throws Exception {
+    void non_daemon_child_processes_are_killed_when_a_check_program_exits_normally() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

@@ -92,14 +92,14 @@ class ProxyHeaderTest {
         assertThat(check.identity()).isNotEqualTo(plain.identity());
     }
 
-    /** Reads once instead of until the end of the stream, because the check may close with a reset. */
+    /** Returns the bytes that a health check sent. Does not read until EOF, because the check may end with an RST. */
     private static byte[] received(Socket check) throws IOException {
         byte[] bytes = new byte[200];
         return Arrays.copyOf(bytes, check.getInputStream().read(bytes));
     }
 
     @Test
-    void a_health_check_sends_no_proxy_protocol_header_if_its_port_differs_from_the_target_port() {
+    void a_health_check_on_a_separate_port_sends_no_proxy_protocol_header() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
         HealthCheck usual = HealthCheck.DEFAULT;
         HealthCheck elsewhere = new HealthCheck(

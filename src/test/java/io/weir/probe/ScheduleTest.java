@@ -41,7 +41,7 @@ class ScheduleTest {
     }
 
     @Test
-    void periodic_tasks_all_start_within_a_second_and_their_later_runs_are_spread_evenly() {
+    void periodic_tasks_start_within_a_second_and_then_spread_out_evenly() {
         schedule.setTasks(many(1000, Duration.ofSeconds(10)), 0);
         List<Turn> turns = pass(0, 20_000);
 
@@ -67,7 +67,7 @@ class ScheduleTest {
     void a_periodic_task_does_not_drift_when_the_schedule_is_polled_late() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         List<Long> at = new ArrayList<>();
-        for (long now = 0; now < 100_000; now += 7) { // polls up to 6 ms late
+        for (long now = 0; now < 100_000; now += 7) { // poll every 7 ms, so tasks start late
             if (!schedule.due(now * MILLI).isEmpty()) {
                 at.add(now);
                 schedule.done("a");

@@ -44,8 +44,7 @@ public record Runner(List<String> workerCommand, Report report) {
         Schedule schedule = new Schedule(findClasses(selection));
         CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cancel(schedule, succeeded)));
-        // Exit when the parent shell exits. If a signal kills that shell, the shell does not forward the signal to this
-        // JVM.
+        // Exit when the parent shell dies, because the shell does not forward signals to this JVM.
         ProcessHandle.current().parent().ifPresent(shell -> shell.onExit().thenRun(() -> System.exit(1)));
         try {
             new Runner(command, report).run(schedule);

@@ -55,8 +55,8 @@ final class Schedule {
     }
 
     /**
-     * Takes the last class from the queue, unless it is a lab test. Other JVMs already run lab tests, and running one
-     * more in parallel would overload a small machine.
+     * Takes the last test class from the queue. Returns empty for a lab test: other JVMs run those, and one more in
+     * parallel would overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())
@@ -64,7 +64,7 @@ final class Schedule {
                 .map(_ -> queue.removeLast());
     }
 
-    /** Returns the next class that must run while no other class runs. */
+    /** Returns the next test class that must run alone. */
     synchronized Optional<Class<?>> takeAlone() {
         return Optional.ofNullable(alone.poll());
     }
@@ -74,7 +74,7 @@ final class Schedule {
         return queue.size() + alone.size();
     }
 
-    /** Removes the classes that have not started. */
+    /** Cancels the test classes that have not started. */
     synchronized void cancel() {
         queue.clear();
         alone.clear();

@@ -131,10 +131,10 @@ final class FactCluster {
     }
 
     /**
-     * Makes a target unreachable from the first {@code witnesses} nodes of the cluster. The other nodes can still reach
-     * the target.
+     * Makes a target unreachable from the first few nodes of the cluster.
      *
-     * @return the id of the cluster's first node
+     * @param witnesses the number of nodes that lose the target
+     * @return the id of the first node
      */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);

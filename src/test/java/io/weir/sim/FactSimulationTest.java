@@ -143,8 +143,8 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            // Only the node "witness" cannot reach the target, so its circuit breaker opens repeatedly. Check for ten
-            // seconds that every node except "witness" keeps using the target.
+            // One node (the witness) cannot reach the target, so its circuit breaker keeps opening. Check for ten
+            // seconds that only this node stops using the target.
             for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
@@ -164,7 +164,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_health_disagreement_is_reported_only_if_some_nodes_reach_a_target_and_others_do_not() {
+    void a_health_conflict_is_reported_only_if_the_nodes_get_different_check_results() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 2);
             cluster.world().run(5_000);

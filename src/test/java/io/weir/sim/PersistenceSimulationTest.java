@@ -25,9 +25,8 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates of one client's persistence entry. This time must exceed the network delay,
-     * or an older update could overwrite a newer one. The reason is that an update carries an age instead of a
-     * timestamp, so a delayed update looks newer than it is.
+     * The minimum time between two updates of a client's persistence entry. It must exceed the network delay. Updates
+     * carry an age instead of a timestamp, so a delayed update could overwrite a newer one.
      */
     private static final int APART_MS = 4_000;
 
@@ -64,7 +63,7 @@ class PersistenceSimulationTest {
     }
 
     @Test
-    void all_nodes_eventually_agree_on_the_latest_server_of_each_client() {
+    void all_nodes_eventually_have_the_same_session_persistence_entries() {
         Seed.times(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {
@@ -100,7 +99,7 @@ class PersistenceSimulationTest {
         });
     }
 
-    /** At random, binds the client to a server on some node, clears the client's entry on a node, or does nothing. */
+    /** Picks a random node, and randomly sets, clears or keeps the client's session persistence entry there. */
     private static void happen(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
         List<NodeId> running = List.copyOf(world.running());
         if (running.isEmpty() || world.random().nextBoolean()) {

@@ -255,7 +255,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_store_acknowledged_config_revisions_and_discard_refused_revisions() {
+    void a_config_revision_is_stored_on_all_nodes_if_acknowledged_and_on_none_if_refused() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);

@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_drain_started_while_state_sharing_is_off_reaches_all_nodes_once_sharing_is_on() {
+    void enabling_drain_sharing_propagates_an_existing_drain_to_all_nodes() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

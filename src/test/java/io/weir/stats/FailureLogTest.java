@@ -30,7 +30,7 @@ class FailureLogTest {
     }
 
     @Test
-    void each_summary_line_reports_how_many_failures_were_not_logged_since_the_last_summary() {
+    void each_summary_line_counts_only_the_newly_suppressed_failures() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
             log.logOmitted();

@@ -10,7 +10,7 @@ record Address(int net, int host) {
     /** The network of the router and the nodes. */
     static final int FRONT = 1;
 
-    /** The network of the servers, unless all hosts are on one switch. */
+    /** The servers' network. If all hosts are on one switch, the servers are in {@link #FRONT} instead. */
     static final int BACK = 2;
 
     /** The network of the VIPs in scenarios with BGP. */

@@ -57,7 +57,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
-    /** The address of the host name that the test's source routes match on. No test client uses this address. */
+    /** Source routes can use a host name, which resolves to this address. No test client has this address. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -208,8 +208,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // To serve clients on the node itself, some test services set :local-clients. The other services need no
-            // key here, because they list lo among their interfaces.
+            // A service can serve the node's own clients in two ways: it sets :local-clients, or it listens on lo.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
             // Some services omit :cross-family, to test its default. The default is true if a VIP has no target of the
             // same address family.
@@ -263,9 +262,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // The route's servers share one target file, and the configuration must name that file only
-                        // once. So emit the file's entry for just one server of the route: server 2 for BY_SOURCE,
-                        // otherwise server 0. Avoid server 1, because Version.SERVER_REMOVED omits it.
+                        // List the route's shared target file only once, in place of one server: server 2 for
+                        // BY_SOURCE, and server 0 for other routes. Server 1 is unsuitable, because the test can remove
+                        // it.
                         ? Stream.of(target(
                                         service,
                                         proxy,

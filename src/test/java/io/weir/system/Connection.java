@@ -117,10 +117,7 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /**
-     * The time at which the client sent its last successful request. The connection's idle time cannot have started
-     * earlier.
-     */
+    /** When the client sent its last successful request. The test measures idle time from this moment. */
     volatile double lastExchange = NEVER;
 
     /** For a {@code :per-datagram} listener, this list has a separate record for each datagram that was answered. */
@@ -142,7 +139,7 @@ final class Connection {
      */
     final AtomicInteger datagramsReceived = new AtomicInteger();
 
-    /** Describes any corrupted bytes that were received. Corruption fails the test even during a fault. */
+    /** Describes any corrupted bytes received. They fail the test, even during an injected fault. */
     volatile Optional<String> corruption = Optional.empty();
 
     /** Tells a long-lived connection to do a last exchange and close. */

@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, check the master's connection count instead of the sum over all nodes. The master must count every
-        // connection itself, because connection limits and admin commands use only the local count.
+        // With VRRP, the master's own count must include every connection, because connection limits and admin commands
+        // use only that count. So check the master's count instead of the sum over all nodes.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -93,7 +93,7 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // A connection whose packets pass through two nodes may be counted by both, as the manual says.
+        // In these setups, a connection can pass through two nodes. Both may count it, as the manual says.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }

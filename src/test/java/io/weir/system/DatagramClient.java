@@ -91,7 +91,7 @@ final class DatagramClient implements Runnable {
         return service.has(Feature.LARGE_DATAGRAMS) && (flow.plan.family() == Address.Family.V4 || !hasTunnel);
     }
 
-    /** Returns the number of the server that answers. */
+    /** Sends one request, and returns the index of the server that answers. */
     private int ask() throws IOException {
         double sent = history.now();
         byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks that {@code weir explain} predicts what happens to the next connection. No other connection may begin between
- * the prediction and that connection.
+ * Checks that {@code weir explain} correctly predicts the outcome of a connection. No other connection may start during
+ * the check.
  */
 record Explanations(Site site, Traffic traffic) {
 

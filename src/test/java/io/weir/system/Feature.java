@@ -133,8 +133,8 @@ enum Feature {
     ADDRESS_HOOK(Kind.NEWER_SITE);
 
     /**
-     * The categories of features. A feature applies to a single service, unless its category is NETWORK, SITE,
-     * NEWER_SITE, EVENT, NEWER_EVENT or ACCIDENT. Those categories apply to the whole scenario.
+     * The categories of features. MODE, FAMILY, OPTION, NEWER_OPTION and TRAFFIC features apply to one service. All
+     * others apply to the whole scenario.
      */
     enum Kind {
         NETWORK,
@@ -220,8 +220,8 @@ enum Feature {
             // - SOURCE_ADDRESSES, because a BGP setup already gives each node its own source addresses.
             // - The other four, because they need a VIP that is assigned to a node. With BGP, VIPs are only routed.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // DSR excludes SERVER_RESETS because a server's RST would bypass Weir, and Weir would count the connection
-            // as open for minutes. The other features in this list are invalid in a DSR configuration.
+            // Weir rejects these features with DSR, except for SERVER_RESETS. That one is excluded because a server's
+            // RST bypasses Weir, which would count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
             // address, so a packet sent to the VIP from one node would never reach the other node.
@@ -234,9 +234,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // SOURCE_NETWORKS excludes servers that run on a node, because Weir could miss their FINs. The replies of
-            // such a server go to the router, and may return to the same node on an unexpected interface. Weir does not
-            // update the flow's state from packets on that interface. See docs/full-nat.md.
+            // SOURCE_NETWORKS is incompatible with servers on the Weir nodes. Their replies go through the router, and
+            // may come back on an unexpected interface. Weir would then miss their FINs. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
@@ -254,7 +253,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. No feature may refuse all connections of a service.
+     * Whether this feature makes Weir refuse the given connection. Every feature must let some of a service's
+     * connections through.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -16,14 +16,14 @@ import java.util.stream.Stream;
 final class History {
 
     /**
-     * A disruption, such as a failover, may break recently opened connections, because they may be in their handshake
-     * or not yet replicated. A connection counts as recent for this many seconds.
+     * Connections opened up to this many seconds before a failover or other disruption are allowed to break. They may
+     * still be in their handshake, or not yet replicated.
      */
     private static final double LEAD_SECONDS = 2;
 
     /**
-     * How long connections may still fail after a VIP has moved to another node. Neighbours need this time to learn the
-     * new MAC address. Weir also needs it to detect the new VIP, if a proxy listens on all local addresses.
+     * How long connections may still fail after a VIP has moved. During this time, neighbours learn the new MAC
+     * address, and Weir detects the VIP as a new local address.
      */
     private static final double TRAIL_SECONDS = 1;
 

@@ -83,9 +83,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // During a failover, also accept a node's own address as the NAT source address. A listener without a
-        // configured address normally uses the VIP as the source. But the new master may not have detected yet that it
-        // holds the VIP.
+        // During a failover, also accept a node's own address as the NAT source. A wildcard listener normally uses the
+        // VIP, but the new master may not have noticed yet that it holds the VIP.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -174,9 +173,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Skip the persistence check for the clients that test the access lists, unless persistence uses a hash. These
-        // clients may open several connections before Weir has stored a server for them, so the connections can reach
-        // different servers.
+        // Table-based persistence is not checked for LISTED_CLIENTS, which test the access lists. They may open several
+        // connections before Weir has stored their server in the table.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -196,11 +194,10 @@ record Judge(History history) {
 
     /**
      * Whether two connections of one client may reach different servers despite session persistence. This is allowed if
-     * the set of targets changed between the start of {@code before} and the time when both connections had been
-     * served.
+     * the set of targets changed in the meantime.
      *
-     * <p>Note that {@code before} can be served later than {@code after}, because SNI routing delays a connection that
-     * sends no TLS ClientHello.
+     * <p>That period ends when both connections have been served. The older one may be served last, because SNI routing
+     * delays a connection that sends no ClientHello.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

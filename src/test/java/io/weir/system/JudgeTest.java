@@ -29,7 +29,7 @@ class JudgeTest {
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void switching_servers_violates_persistence_unless_a_drain_causes_the_switch(
+    void session_persistence_allows_a_change_of_server_only_during_a_drain(
             double firstServed, double secondServed, boolean isViolation) {
         double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
         connect(1, drain - 1.0, drain + firstServed, 1);
@@ -42,7 +42,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void an_idle_connection_may_be_ended_only_by_a_reset_after_its_timeout(
+    void ending_an_idle_connection_before_its_timeout_or_without_a_reset_is_a_violation(
             double idle, boolean wasReset, boolean isViolation) {
         Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;

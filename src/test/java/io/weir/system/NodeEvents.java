@@ -112,8 +112,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Whether the connection depends on this node, because the node hosts its client, its server or its NAT source
-     * address. Source addresses from {@code :source-networks} are ignored, because BGP can route them to any node.
+     * Whether this node hosts the connection's client, server or NAT source address. Addresses from {@code
+     * :source-networks} do not count, because BGP can route them to any node.
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
@@ -145,9 +145,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to make clients and servers use different masters. So far, all hosts use the second master, because
-            // it announced the VIPs last. Force either the clients' side or the servers to repeat ARP, which may switch
-            // them to the first master. If both sides repeated ARP, they would pick the same master.
+            // Try to make clients and servers use different masters. All hosts now use the second master, which
+            // announced the VIPs last. Expire the ARP entries on only one side (clients or servers), so that only that
+            // side can switch back to the first master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

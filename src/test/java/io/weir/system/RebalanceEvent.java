@@ -30,13 +30,12 @@ import java.util.stream.Stream;
  */
 final class RebalanceEvent {
 
-    /** How many long-lived connections this event adds per service. The number is below a target's connection limit. */
+    /** The long-lived connections that this event adds per service. Must be below a target's connection limit. */
     private static final int EXTRA = 24;
 
     /**
-     * The minimum number of connections per node at which the test expects a rebalance to reset some of them. With
-     * fewer connections, Weir may consider the service balanced already, because it tolerates a difference of one
-     * connection.
+     * If a node has at least this many connections, a rebalance must reset some. Fewer connections may already count as
+     * balanced, because Weir tolerates a difference of one.
      */
     private static final int ENOUGH = 6;
 
@@ -68,8 +67,8 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
             }
         }
-        // Rebalancing needs at least two primary servers. Skip a service if its server 1 is a backup, because server 0
-        // is then the only primary.
+        // Rebalancing needs at least two primary servers. Skip services that have only one, which is the case if server
+        // 1 is a backup.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
@@ -177,9 +176,8 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // Open extra connections while the rebalance is waiting, so that it does not time out. The node expects one
-            // new connection for each connection that it has reset. But some test clients never reconnect, because they
-            // have finished or now use another node.
+            // The rebalance waits for each reset client to reconnect. Some test clients never do, because they have
+            // finished or moved to another node. Open connections in their place, to avoid a timeout.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {

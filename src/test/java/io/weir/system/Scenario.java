@@ -59,15 +59,14 @@ record Scenario(
     }
 
     /**
-     * Adds random options that the last Weir release does not support. These options are chosen after all other
-     * features, and never cause another feature to be added. So a test of the last release can omit them without
-     * changing the rest of the scenario.
+     * Adds random options that are newer than the last Weir release. They are chosen last and affect no other feature,
+     * so that the same scenario can run on that release without them.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Each option declared after SOURCE_NETWORKS gets its own random generator. If a newly added option used
-            // the shared generator, it would change the other choices that existing seeds produce.
+            // Options added after SOURCE_NETWORKS each use their own random generator. Adding an option then leaves all
+            // other random choices unchanged for a given seed.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -79,11 +78,10 @@ record Scenario(
     }
 
     /**
-     * Inserts random faults ("accidents") between the scenario's events. The faults affect files or configuration
-     * revisions. Few scenarios use revisions, so those scenarios get more faults.
+     * Inserts random faults ("accidents") between the scenario's events. Scenarios with configuration revisions are
+     * rare, so they get more faults.
      *
-     * <p>The rest of the scenario stays the same, because this method uses its own random generator and adds no other
-     * features.
+     * <p>The method uses its own random generator, so that the rest of the scenario stays the same.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

@@ -73,8 +73,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second primary server, because retries never go to an inactive backup. Server 0 is the first
-        // primary, so check whether server 1 is a primary too.
+        // Retries never go to an inactive backup, so they need two primary servers. Server 0 is always a primary.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -161,9 +161,8 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>The source address must move to the other node in a failover. With ONE_SWITCH, Weir normally uses a VIP, which
-     * does move. With CROSS_FAMILY, however, there may be no VIP in the targets' address family. Weir would then fall
-     * back to the node's fixed address, so an explicit source address is needed.
+     * <p>A source address must be able to fail over. On a single switch, Weir uses a VIP as the source. If no VIP is in
+     * the targets' address family, an explicit address is needed.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

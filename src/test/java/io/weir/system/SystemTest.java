@@ -56,8 +56,8 @@ class SystemTest {
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
     /**
-     * Maps each random seed to the feature sets that its scenario must cover. A set is covered if one service of the
-     * scenario has all features in the set.
+     * The random seeds to run, each with the feature combinations that its scenario must test. All features of a
+     * combination must occur in the same service.
      */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
             172_147_006L,

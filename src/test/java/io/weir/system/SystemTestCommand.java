@@ -86,9 +86,8 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>The option {@code --against} tests an earlier Weir version, which lacks newer configuration keys and commands.
-     * The scenario then omits those keys. It also omits faults such as damaged files, which need the newer commands,
-     * unless {@code --accidents} is given.
+     * <p>With {@code --against}, an earlier Weir version is tested, so the scenario omits newer configuration keys. It
+     * also omits faults that need newer commands, such as damaged files. {@code --accidents} keeps those faults.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 record TargetFiles(Site site) {
 
-    /** The test events that run while the target files are missing. See {@link #changeAround}. */
+    /** The test deletes the target files during these events. See {@link #changeAround}. */
     static final Set<Feature> EVENTS =
             Set.of(Feature.KILL, Feature.RESTART, Feature.POWER_OFF, Feature.STANDBY, Feature.PLANNED_REBOOT);
 
@@ -129,9 +129,7 @@ record TargetFiles(Site site) {
         ending.end();
     }
 
-    /**
-     * Each node saves a copy of its target list on disk. Waits until the removed server is gone from all these copies.
-     */
+    /** Waits until the removed server is gone from every node's on-disk target list. */
     private void awaitStored(Service service) {
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,

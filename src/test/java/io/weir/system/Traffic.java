@@ -66,8 +66,8 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Tells the traffic generator which of the two access list test clients is now blocked. The other client must still
-     * be served.
+     * Sets which client the access lists should now block. The test uses two clients, and the other one must still be
+     * served.
      */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);

@@ -72,8 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, to check that no connection fails. The wait must exceed {@code
-     * History.LEAD_SECONDS}, because the test ignores failures for that many seconds before each disruption.
+     * Lets traffic run undisturbed. Failures in the last {@code History.LEAD_SECONDS} before a disruption are ignored,
+     * so the wait must be longer than that to detect any.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -35,8 +35,8 @@ final class Violation extends RuntimeException {
         /** With {@code :per-datagram}, the datagrams of one client socket are spread over all servers of its route. */
         DATAGRAMS_SPREAD,
         /**
-         * With {@code :on-idle :reset}, both ends of an idle connection are reset. A reset before the timeout violates
-         * {@link #CONNECTIONS_SURVIVE}.
+         * With {@code :on-idle :reset}, both ends of a connection get an RST after the idle timeout. Premature resets
+         * are reported under {@link #CONNECTIONS_SURVIVE}.
          */
         IDLE_CONNECTIONS_ARE_RESET,
         EXPLAIN_AGREES,
@@ -56,8 +56,7 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock before polling. That way, the wait fails only if a poll that began after the deadline
-                // still finds a problem.
+                // Read the clock first, so that one last poll starts after the deadline.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

@@ -111,11 +111,10 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Makes JavaScript timers fire {@code times} times faster in pages opened from now on, so that tests need not wait
-     * for minutes.
+     * Speeds up JavaScript timers by the given factor, in pages opened from now on.
      *
-     * <p>The page's clock runs at normal speed, and jumps ahead whenever a timer fires. With a constantly fast clock,
-     * the page would mistake a slow response from Weir for a timeout.
+     * <p>The page's clock only jumps ahead when a timer fires. If the clock always ran fast, the page would mistake a
+     * slow response from Weir for a timeout.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

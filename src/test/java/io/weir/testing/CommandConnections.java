@@ -46,8 +46,8 @@ final class CommandConnections {
     private static final class Handler extends URLStreamHandler {
 
         /**
-         * A dummy URL that holds a reference to the JDK's built-in HTTP handler, for use by {@link
-         * #withOriginalHandler}. The URL is created before this class replaces the built-in handler.
+         * A dummy URL, created before this class replaces the JDK's HTTP handler. It gives {@link #withOriginalHandler}
+         * access to that handler.
          */
         private final URL original;
 

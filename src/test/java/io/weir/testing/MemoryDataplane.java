@@ -74,15 +74,12 @@ public final class MemoryDataplane implements Dataplane {
     public volatile Function<Write, String> refusal =
             write -> "the kernel refused " + write.getClass().getSimpleName();
 
-    /**
-     * Selects the writes that are applied and then throw an exception anyway. This tests how the engine handles a
-     * spurious error.
-     */
+    /** Matching writes take effect but still throw an exception, to simulate a spurious error. */
     public volatile Predicate<Write> lies = write -> false;
 
     public volatile boolean unreadable;
 
-    /** If true, references to empty target groups do not fail the consistency check. See {@link #strict}. */
+    /** If true, the consistency check accepts references to empty target groups. See {@link #strict}. */
     public volatile boolean emptyGroups;
 
     /** A latch that blocks every write until it is released. */

@@ -46,7 +46,7 @@ public final class Namespaces implements AutoCloseable {
         return Run.command("nsenter", "--net=" + path(role), "sh", "-ec", line);
     }
 
-    /** Connects two namespaces by a veth pair without checksum and segmentation offloads, and sets both ends up. */
+    /** Connects two namespaces by a veth pair, and brings it up. Checksum and segmentation offloads are off. */
     public void connect(String role, String device, String otherRole, String otherDevice) {
         Run.command(
                 "ip",

@@ -30,9 +30,7 @@ record MetricTargets(
     /** A target of one proxy. {@code index} is the target's index in the data path, or 0 while it has none. */
     record Backend(ProxyStatus status, int index, Labels labels, Labels checkLabels) {}
 
-    /**
-     * A target in the metrics that are summed over all proxies. {@code indices} locate its counters in the data path.
-     */
+    /** A target whose metrics are summed over all proxies. {@code indices} lists its indices in the data path. */
     record Server(Endpoint endpoint, List<Integer> indices, Labels labels, Labels forward, Labels reverse) {}
 
     static MetricTargets of(Snapshot snapshot) {

@@ -102,9 +102,7 @@ public final class Metrics {
                     .toList();
         }
 
-        /**
-         * Includes metrics that have no samples yet, because the Prometheus registry asks for their names only once.
-         */
+        /** Lists all metrics, even those without samples, because the Prometheus registry reads the names only once. */
         @Override
         public List<MetricFamilySamples> describe() {
             return families().stream().map(RegistryCollector::convert).toList();

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, then reserves heap for their actual size. The method is synchronized, so that only one scrape
-     * at a time can exceed the heap budget.
+     * Reads the metrics, then reserves heap for their actual size. Until that reservation, the memory is outside the
+     * heap budget, so only one scrape may read at a time.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

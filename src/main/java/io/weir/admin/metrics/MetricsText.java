@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Writes metrics in the Prometheus and OpenMetrics text formats. The Prometheus client library is five times slower
- * for the histograms of 1,000 targets, because it creates an object per sample and writes one character at a time.
+ * Writes metrics in the Prometheus and OpenMetrics text formats. For the histograms of 1,000 targets, this is five
+ * times faster than the Prometheus client library, which allocates per sample and writes single characters.
  */
 final class MetricsText {
 
@@ -143,7 +143,7 @@ final class MetricsText {
         text[length++] = (byte) ascii;
     }
 
-    /** Leaves 8 spare bytes in the buffer, so that {@link #put(char)} needs no size check. */
+    /** Appends the bytes, and keeps 8 bytes free so that {@link #put(char)} needs no size check. */
     private void put(byte[] bytes) {
         if (length + bytes.length + Long.BYTES > text.length) {
             text = Arrays.copyOf(text, 2 * (text.length + bytes.length));

@@ -20,8 +20,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * The maximum number of removed targets from service discovery (files, SRV records) whose counts are remembered.
-     * They have their own limit, so that they cannot evict the counts of configured targets.
+     * How many discovered targets (from files or SRV records) keep their counts after removal. The separate limit stops
+     * them from evicting the counts of configured targets.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
@@ -47,9 +47,7 @@ final class MonotonicCounts<K, S> {
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
 
-        /**
-         * Whether the configuration has ever listed this target. False for a target known only from service discovery.
-         */
+        /** True if this target was ever in the configuration; false if it came only from service discovery. */
         private boolean wasConfigured;
 
         private int lastScrape;

@@ -49,7 +49,8 @@ public final class ReloadCounts {
     }
 
     /**
-     * Counts a failed reload of a configuration sent to the admin API. No alert is raised, as the file is not at fault.
+     * Counts a failure to apply a configuration from an admin API request. This raises no alert, because the
+     * configuration file is not at fault.
      */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);

@@ -73,7 +73,7 @@ final class TrafficMetrics {
                         () -> times, new Labels(handshakes.labels(), target.scopedAddress(), target.portText())));
     }
 
-    /** A target counts as configured unless it was discovered from a file or from SRV records. */
+    /** Matches the targets in the configuration, excluding those discovered from a file or SRV records. */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {
             return _ -> true;
@@ -146,8 +146,7 @@ final class TrafficMetrics {
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // Publish the counters of removed targets, which are the only entries left in rows. settle() also ends the
-        // scrape.
+        // The remaining rows belong to removed targets. Publish their counters, and end the scrape.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }

@@ -35,7 +35,8 @@ public record ConnectionRoutes(ManagedNode node) {
 
     public static final int LARGEST_PAGE = 1000;
     /**
-     * The limit keeps a page small enough for the garbage collector's survivor space. Otherwise the heap would grow.
+     * The maximum number of connections per compact page. A larger page would overflow the GC's survivor space and grow
+     * the heap.
      */
     public static final int LARGEST_COMPACT_PAGE = 3000;
 
@@ -234,7 +235,7 @@ public record ConnectionRoutes(ManagedNode node) {
         ConnectionFilter filter = filter(request);
         Cursor after = request.query("after", Cursor::parse).orElse(START);
         int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
-        request.reserve().forConnections(limit); // only compact pages are large enough to need reserved heap
+        request.reserve().forConnections(limit); // reserve heap, because a page in this format can have very many rows
         Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
         return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
     }

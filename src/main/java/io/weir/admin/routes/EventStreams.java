@@ -124,10 +124,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /**
-         * Notices that are delayed until all route changes have been sent, so that the client sees causes before
-         * effects.
-         */
+        /** Notices wait here until all route changes are sent, because a route change may have caused them. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {
@@ -232,7 +229,10 @@ public final class EventStreams implements AutoCloseable {
 
         private static final int KEPT = 100;
 
-        /** One reload can change thousands of routes. A separate limit keeps these events from evicting all others. */
+        /**
+         * The number of route events to keep. They have their own limit, because one reload can cause thousands and
+         * would evict all other events.
+         */
         private static final int KEPT_ROUTES = 20;
 
         private final Deque<EventView> latest = new ArrayDeque<>();
@@ -260,7 +260,7 @@ public final class EventStreams implements AutoCloseable {
      */
     static final class RouteBacklog implements AutoCloseable {
 
-        /** Limits the number of unsent route changes, because they keep old configurations in memory. */
+        /** The maximum number of unsent route changes. Each change keeps an old configuration in memory. */
         static final int MAX_BEHIND = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;

@@ -13,7 +13,7 @@ public record PersistenceRoutes(ManagedNode node) {
     private static final int LISTED = 1000;
     private static final int MAX_LISTED = 100_000;
 
-    /** @param expiresSec seconds until the entry expires, unless a connection of the client renews it */
+    /** @param expiresSec seconds until the entry expires; the client's connections extend this time */
     public record StoredClientView(String group, String client, String server, long expiresSec) {
 
         static StoredClientView of(Persistence.Entry entry) {

@@ -32,13 +32,13 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
      */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
-    /** Bodies up to this size need no reservation of heap memory, so they never wait behind large uploads. */
+    /** Request bodies up to this size skip the heap reservation, so they never wait behind large uploads. */
     private static final int SMALL_BODY = 4 << 10;
 
     private static final String SUBJECT = "log-subject";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Sets the log's description of what this request changed. Needed only if the URL path does not show that. */
+    /** Describes this request's change for the log. Needed only if the URL path does not identify the change. */
     void setLogSubject(String subject) {
         context.attribute(SUBJECT, subject);
     }
@@ -67,7 +67,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
         return context.pathParam(name);
     }
 
-    /** Does not use Javalin's decoder, which silently drops malformed parameters. */
+    /** Parses the query string. Javalin's own parser would silently drop malformed parameters. */
     public Map<String, List<String>> query() {
         Map<String, List<String>> query = new LinkedHashMap<>();
         for (String field : requireNonNullElse(context.queryString(), "").split("&")) {

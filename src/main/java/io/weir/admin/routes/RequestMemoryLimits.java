@@ -40,7 +40,7 @@ public final class RequestMemoryLimits {
             take(bodies, length * HEAP_BYTES_PER_BODY_BYTE, "large bodies");
         }
 
-        /** Reserves the whole budget for reloads, because the size of the new configuration is not known yet. */
+        /** Reserves the entire reload memory budget, because the new configuration's size is not known yet. */
         void forReload() {
             take(reloads, Heap.LIMIT, "reloads");
         }

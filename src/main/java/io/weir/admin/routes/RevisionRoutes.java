@@ -27,9 +27,8 @@ public record RevisionRoutes(ManagedNode node) {
     /**
      * One configuration revision.
      *
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
-     *     {@code lost} if it was discarded after a network partition. It is {@code aside} if it was discarded but needs
-     *     no attention, for example because an operator has acknowledged the loss
+     * @param state "running", "refused", "earlier", "lost" (discarded after a network partition), or "aside"
+     *     (discarded, but harmless or acknowledged by an operator)
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -162,7 +161,7 @@ public record RevisionRoutes(ManagedNode node) {
      * Invites a new node. An invitation reveals the cluster's keys, so the admin API must be protected by an API key.
      */
     private InvitationView invite() {
-        // Throw unless the setting :revisions is on, because invitations are allowed only with that setting.
+        // Invitations require the setting :revisions. This call throws if it is off.
         of(node);
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {

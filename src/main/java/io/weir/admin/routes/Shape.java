@@ -8,7 +8,7 @@ public sealed interface Shape {
     /** A Java type, as Jackson serializes it. */
     record OfType(Type type) implements Shape {}
 
-    /** A named JSON schema. It describes part of the configuration, or is defined in {@code RequestSchemas}. */
+    /** The name of a JSON schema, either from the configuration's schemas or from {@code RequestSchemas}. */
     record Config(String name) implements Shape {}
 
     record ListOf(Shape item) implements Shape {}

@@ -25,12 +25,15 @@ import java.util.Optional;
 @JsonSerialize(using = ShortConnection.Serializer.class)
 public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource> source) {
 
-    /** The OpenAPI document's description of the JSON array that encodes a {@link ShortConnection}. */
+    /** Describes the JSON array format of a {@link ShortConnection}. This text appears in the OpenAPI document. */
     public static final String FORMAT = "The index of an earlier connection of this page, followed by client, age-sec,"
             + " idle-sec, source, packets-forward, bytes-forward, packets-reverse and bytes-reverse. Nulls at the end"
             + " are omitted. All other fields are those of the earlier connection.";
 
-    /** A map key that is equal for connections with the same VIP, target and other fields that are sent only once. */
+    /**
+     * A map key that groups connections by their shared fields, such as VIP and target. Each page sends those fields
+     * only once.
+     */
     private record SharedFields(Entry entry) {
         @Override
         public boolean equals(Object other) {

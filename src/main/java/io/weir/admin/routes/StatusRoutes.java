@@ -33,7 +33,7 @@ public final class StatusRoutes {
     /** Packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration MAX_COUNTERS_AGE = Duration.ofMillis(100);
 
-    /** Host problems, such as a blocking firewall rule, are cached, because reading all rules is slow. */
+    /** How long to cache the host's problems, such as a blocking firewall rule. Reading all rules is slow. */
     private static final Duration MAX_OBSTACLES_AGE = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -240,7 +240,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /** Lists the host settings that block traffic. The IP forwarding state is current; the rest can be 30 s old. */
+    /** Lists the host settings that block traffic. All but IP forwarding are cached for up to 30 s. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

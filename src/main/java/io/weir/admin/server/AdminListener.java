@@ -30,7 +30,7 @@ final class AdminListener {
 
     private static final int CONNECTIONS = 256;
 
-    /** A small socket buffer fills quickly, which reveals a client that has stopped reading. */
+    /** The send buffer is small, so that a client that stops reading is detected quickly. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
@@ -59,8 +59,8 @@ final class AdminListener {
         config.http.maxRequestSize = Request.MAX_BODY;
         QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
         threads.setIdleTimeout((int) IDLE.toMillis());
-        // Give Jetty platform threads in place of virtual threads. Virtual threads would have to share their carrier
-        // threads with thousands of health checks.
+        // Despite the setter's name, run requests on platform threads. Virtual threads would compete with thousands of
+        // health checks for carrier threads.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
                 Thread.ofPlatform().daemon().name("weir-admin-request").factory()));
         config.jetty.threadPool = threads;

@@ -67,7 +67,7 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the Javalin, Jetty and Jackson classes in advance, which saves most of the time of {@link #start}. */
+    /** Preloads the Javalin, Jetty and Jackson classes, which makes {@link #start} much faster. */
     public static void loadClasses() {
         Javalin.create(Dashboard::addRoutes);
         new Server().destroy();

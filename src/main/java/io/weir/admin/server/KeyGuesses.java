@@ -63,7 +63,7 @@ final class KeyGuesses {
         }
     }
 
-    /** Returns empty if the caller is locked out. */
+    /** Returns the access that an API key grants. Empty if the caller is locked out for too many wrong keys. */
     synchronized Optional<Access> grant(IpAddress caller, String key, ApiKeys keys, long nowNanos) {
         IpAddress network = caller.family() == Family.V4 ? caller : new IpAddress(Family.V6, caller.high(), 0);
         ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
@@ -82,8 +82,8 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the API key of a local caller, at most 100 times per second. Local callers are never locked out, because
-     * the operator may share their address through a local HTTP proxy.
+     * Checks the API key of a local caller, at most 100 times per second. There is no lockout, because behind a local
+     * HTTP proxy an attacker and the operator have the same address.
      */
     Access grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

@@ -90,7 +90,7 @@ final class TlsFiles {
         }
     }
 
-    /** Java accepts a key that does not match the certificate, but every handshake then fails. */
+    /** Throws if the key does not match the certificate. Java would load it, but every handshake would fail. */
     private static void requirePair(AdminApi.Tls files, List<X509Certificate> chain, PrivateKey key) {
         if (isPair(chain.getFirst().getPublicKey(), key)) {
             return;

@@ -87,8 +87,8 @@ public final class ApiJson {
     }
 
     /**
-     * Rewrites a Jackson error message, which could reveal Jackson's internals or quote an API key. Errors are
-     * recognized by their text, because they share exception types.
+     * Rewrites a Jackson error message to hide Jackson's internals and any quoted API key. Matches on the message text,
+     * because different errors have the same exception type.
      */
     private static String reason(JsonProcessingException refused) {
         String message = String.valueOf(refused.getOriginalMessage());

@@ -10,9 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Writes a record as Jackson's default serializer does, but without reflection, which is slow without the C2 compiler.
- */
+/** Writes a record in Jackson's default format. Avoids reflection, which is fast only with the C2 compiler. */
 public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
 
     /** A record that is serialized without reflection. Add each implementation to {@code RowSerializerTest}. */

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Detects a frozen node by probing it while a request is pending. The request itself would just hang, because the
- * node's kernel still accepts connections. Its timeout is long, as some valid requests take a minute.
+ * Detects a frozen node by probing it while a request is pending. A frozen node's kernel still accepts connections, so
+ * the request would hang. A short request timeout is no option, as some requests take a minute.
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

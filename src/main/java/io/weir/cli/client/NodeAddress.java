@@ -191,8 +191,7 @@ public record NodeAddress(
         List<String> lines = new ArrayList<>();
         boolean isSingle = details.size() == 1;
         for (HttpError.Detail detail : details) {
-            // The API names an invalid query parameter as "?name". Remove the "?", because CLI users know it as an
-            // option.
+            // The API reports an invalid query parameter as "?name". Remove the "?", which means nothing to CLI users.
             String path = isSingle ? detail.path().replaceFirst("^\\?", "") : detail.path();
             lines.add(isSingle && path.isEmpty() ? detail.message() : path + ": " + detail.message());
         }

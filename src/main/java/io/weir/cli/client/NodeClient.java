@@ -236,8 +236,9 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST, and passes the data of each server-sent event to the reader, which returns whether to continue.
-     * Returns true if the reader stopped, and false if the stream ended.
+     * Sends a POST, and passes each server-sent event's data to {@code reader}. The reader returns false to stop.
+     *
+     * @return true if the reader stopped; false if the stream ended
      */
     public boolean stream(String path, Predicate<JsonNode> reader) {
         return watched(false, () -> readEvents(path, reader));

@@ -51,8 +51,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // If the proxies come from stored revisions, the summary must not say "no proxy". packaging/lifecycle.sh
-            // takes those words to mean that starting Weir would interrupt traffic.
+            // Use a special summary if the proxies come from stored revisions. The usual one would say "no proxy", and
+            // packaging/lifecycle.sh would then assume that starting Weir interrupts traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             String summary = isJoined

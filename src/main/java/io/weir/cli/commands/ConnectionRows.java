@@ -28,7 +28,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Lists connections a page at a time, from a node or from the pinned flow table, and lists failed connections. */
+/** Lists current and failed connections. Current ones are read in pages, from a node or the pinned flow table. */
 final class ConnectionRows {
 
     private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);

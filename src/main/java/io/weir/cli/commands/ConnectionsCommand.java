@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. A failure after the first row gets the exit code FAILED. This keeps the caller from
-     * falling back to the BPF flow table and printing the same rows again.
+     * Prints the connections. If listing fails after some rows were printed, throws a fatal error (FAILED). Otherwise
+     * the caller might retry with the BPF flow table, and print those rows twice.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

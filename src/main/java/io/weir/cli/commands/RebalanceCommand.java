@@ -78,8 +78,7 @@ final class RebalanceCommand extends NodeCommand {
     }
 
     /**
-     * Prints the progress of a rebalance. After Ctrl-C, the printed count may be too low, as the node stops a bit
-     * later.
+     * Prints the progress of a rebalance. After Ctrl-C, the node may reset a few more connections than were printed.
      */
     private boolean follow(NodeClient node, String request) {
         Thread interrupted = Thread.ofPlatform().unstarted(() -> {

@@ -98,7 +98,8 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Warns if the file given with -c differs from the running configuration. A node only ever reloads its own file.
+     * Warns if the -c file differs from the running configuration. A node reloads only the file that it was started
+     * with.
      */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {

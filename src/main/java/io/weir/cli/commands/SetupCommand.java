@@ -288,8 +288,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Builds this host's setup from the {@code weir setup} options of the node that invited it. Returns empty if a VRRP
-     * cluster would have more than two nodes, because Weir configures keepalived only for pairs.
+     * Builds this host's setup from the inviting node's {@code weir setup} options. Weir configures keepalived only for
+     * two nodes, so the result is empty for a larger VRRP cluster.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

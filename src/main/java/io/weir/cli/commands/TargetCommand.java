@@ -77,7 +77,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Throws an error that asks for the port if the user gave only the host of an existing target. */
+    /** Throws if the user named an existing target but left out its port. */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

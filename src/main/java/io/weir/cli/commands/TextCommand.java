@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Replaces the whole configuration with a new revision, after validation on all nodes and a confirmation. */
+/** A command that replaces the whole configuration, once all nodes have validated it and the user has confirmed. */
 abstract class TextCommand extends NodeCommand {
 
     /**
@@ -52,8 +52,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's configuration and access lists as the text of a backup. Control characters between EDN
-     * tokens are replaced with spaces. Otherwise the CLI would print them as escapes, which are invalid there.
+     * Returns a backup of a revision's configuration and access lists. Control characters between tokens become spaces,
+     * because the CLI would escape them and thus print invalid EDN.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -108,7 +108,10 @@ abstract class TextCommand extends NodeCommand {
         return true;
     }
 
-    /** Warns of each access list that a backup lacks. This is not an error, as older versions did not back up lists. */
+    /**
+     * Returns a warning for each access list that is missing from a backup. Older versions did not back up lists, so
+     * this is not an error.
+     */
     private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()

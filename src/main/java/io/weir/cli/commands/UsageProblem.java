@@ -25,7 +25,7 @@ final class UsageProblem {
         }
     }
 
-    /** Reports an unknown option in preference to a missing argument. */
+    /** Describes a usage error. An unknown option takes precedence over a missing argument. */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         if (exception instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {

@@ -239,7 +239,7 @@ public final class Demo implements AutoCloseable {
 
     @Override
     public void close() {
-        Thread.interrupted(); // clear the interrupt flag, or it would abort the cleanup commands
+        Thread.interrupted(); // clear the interrupt flag, so that the cleanup commands can run
         try {
             removeNetwork();
             Files.deleteIfExists(config);
@@ -264,7 +264,7 @@ public final class Demo implements AutoCloseable {
         new DemoProcess(DemoNetwork.BALANCER, List.of("detach", "--pin-path", PINS.toString())).finish();
     }
 
-    /** BPF pins remain even after their network namespace is deleted. */
+    /** Removes the demo's BPF pins. Deleting the network namespace does not remove them. */
     private static void removePins() {
         if (!Files.exists(PINS)) {
             return;

@@ -81,7 +81,9 @@ public final class DemoServer implements Callable<Integer> {
         }
     }
 
-    /** Reads all headers too, because closing a socket with unread data sends an RST. */
+    /**
+     * Returns the HTTP request's path. Also reads all headers, because closing a socket with unread data sends an RST.
+     */
     private static String requestPath(BufferedReader request) throws IOException {
         String first = request.readLine();
         String line = first;

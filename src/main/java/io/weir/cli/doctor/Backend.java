@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  * A target of a proxy. The three endpoints differ only if the target has no configured port.
  *
  * @param configured the target as configured; this is its ID in the admin API
- * @param endpoint where {@code weir doctor} connects; the default port is the health check's, or else the listener's
- * @param forClients where clients are forwarded; the default port is the listener's
+ * @param endpoint where {@code weir doctor} connects. The port defaults to the health check port, then to the listener
+ *     port
+ * @param forClients where clients are forwarded. The port defaults to the listener port
  */
 record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
 
@@ -62,7 +63,10 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Reports a problem if the kernel could not resolve the backend's MAC address. Send the backend a packet first. */
+    /**
+     * Reports a problem if the kernel could not resolve the backend's MAC address. Call this after sending a packet to
+     * the backend.
+     */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 /** Checks that backends are reachable, and that their replies return through this host. */
 public final class BackendChecks {
 
-    /** The number is limited because each tested backend needs a thread. */
+    /** The maximum number of backends to test. Each one needs a thread. */
     private static final int MAX_BACKENDS = 64;
 
     private static final int ARP = 0x0806;

@@ -117,7 +117,9 @@ public final class DataPathChecks {
                         : ""));
     }
 
-    /** Each connection takes two entries of the flow table. */
+    /**
+     * Checks flow table usage and packet counters. Table sizes are halved, because a connection counts as two entries.
+     */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(

@@ -52,7 +52,7 @@ public final class Doctor {
         return findings.stream().distinct().toList();
     }
 
-    /** Warns of host settings that would break the configuration that {@code weir setup} wrote. Never throws. */
+    /** Checks this host's settings against the files written by {@code weir setup}. Returns warnings; never throws. */
     public static List<String> afterSetup(Path etc, CommandServices services) {
         return HostObstacles.describe(() -> {
             Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();

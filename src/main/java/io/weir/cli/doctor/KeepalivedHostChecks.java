@@ -25,18 +25,16 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches a command that executes a script in /usr/libexec/keepalived. SELinux lets keepalived's scripts read the
-     * BPF file system only if they are in that directory.
+     * Matches a command that runs a script in /usr/libexec/keepalived. SELinux lets only those keepalived scripts read
+     * the BPF file system.
      *
-     * <p>"sh SCRIPT" does not match, because SELinux then sees the shell as the executed program.
+     * <p>"sh -c SCRIPT" matches. "sh SCRIPT" does not, because the shell then only reads the script, without an exec.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /**
-     * Reports Weir scripts that keepalived.conf names but this host lacks. Only Weir's packages install the scripts.
-     */
+    /** Reports each Weir script that is used in keepalived.conf but is missing. Only Weir's packages install them. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())

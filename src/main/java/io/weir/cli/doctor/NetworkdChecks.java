@@ -44,7 +44,7 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
-    /** Returns empty if systemd-networkd does not manage the interface. */
+    /** Returns the interface's .network file, or empty if systemd-networkd does not manage the interface. */
     public Optional<Path> networkFile(String interfaceName) {
         return indices.apply(interfaceName).stream()
                 .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))

@@ -110,8 +110,8 @@ public final class PinnedStatus {
     }
 
     /**
-     * Rebuilds each listener's port range, which the BPF map splits into several entries. The result maps the key of
-     * the first entry to the whole range.
+     * Rebuilds the listeners' port ranges. The BPF map splits each range into several entries. In the result, each
+     * range has the key of its first entry.
      */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
@@ -159,7 +159,8 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        // Overwrite instead of adding: for a target in both the IPv4 and the IPv6 table, the sum could exceed 100%.
+        // A target can be in both the IPv4 and the IPv6 table. Keep only one of its shares, since their sum could
+        // exceed 100%.
         shares.putAll(ofFamily);
     }
 

@@ -66,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists the files and ports that the service cannot use, even those that would not prevent its start. */
+    /** Lists all files and ports that the service cannot use, including non-fatal cases. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -77,8 +77,8 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Check keepalived's notify FIFO only if it is missing, because the service may then have to create it. An
-        // existing FIFO may belong to keepalived.
+        // A missing notify FIFO must be checked, as the service may have to create it. Skip an existing FIFO, which
+        // keepalived may own.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

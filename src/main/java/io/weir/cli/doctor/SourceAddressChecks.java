@@ -25,9 +25,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tests that backends accept connections from the source addresses of full NAT. All client traffic reaches a backend
- * from those addresses. Health checks come from the host's own address instead, so they pass even if the backend's
- * firewall blocks all client traffic.
+ * Tests that backends accept connections from the full NAT source addresses. Health checks cannot detect a firewall
+ * that blocks these addresses, because they use the host's own address.
  */
 final class SourceAddressChecks {
 
@@ -58,7 +57,8 @@ final class SourceAddressChecks {
                 Optional<String> refusal = tested.add(List.of(source, target)) && receivesReplies(source)
                         ? refusal(source, target)
                         : Optional.empty();
-                // Blame the source address only if the backend accepts a connection from this host's own address.
+                // The connection from the NAT source address may fail because the backend is down. So report a problem
+                // only if a connection from this host's own address succeeds.
                 if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
                     return Optional.of(problem(new Backend(backend.configured(), target, target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
@@ -99,7 +99,7 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /** Whether Weir listens on this address and port. If so, replies to a test socket there would be load-balanced. */
+    /** Whether Weir listens on this address and port. A test socket bound there would lose its replies to Weir. */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

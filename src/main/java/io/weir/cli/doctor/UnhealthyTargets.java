@@ -18,20 +18,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Reports the targets that fail the running node's health checks, which can happen even if their ports are open. */
+/** Reports the targets that the running node considers unhealthy. An open port alone does not prove health. */
 final class UnhealthyTargets {
 
     private static final int MAX_LISTED = 10;
 
     private UnhealthyTargets() {}
 
-    /** @param reported the proxy name and target ID of each target that the doctor has reported already */
+    /** @param reported the targets to skip because they were already reported, as (proxy name, target ID) pairs */
     static List<Finding> examine(Desired desired, Set<List<String>> reported) {
         AdminApi api = desired.settings().control().adminApi();
         if (!api.enabled() || desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))) {
             return List.of();
         }
-        Map<List<String>, Finding> byTarget = new LinkedHashMap<>(); // a target can be in several pools of a proxy
+        Map<List<String>, Finding> byTarget = new LinkedHashMap<>(); // deduplicates targets that are in several pools
         NodeClient node = new NodeClient(NodeAddress.of(api));
         for (TargetRow row : node.getAsync("health", TargetRow::parse).get()) {
             List<String> key = List.of(row.proxyName(), row.health().targetId());

@@ -62,8 +62,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Check whether systemd-networkd would remove the VIP. With a notify FIFO, the method keepalived()
-                // checks this.
+                // Check whether systemd-networkd would remove the VIP. If a VRRP notify FIFO is configured, leave this
+                // check to keepalived().
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }

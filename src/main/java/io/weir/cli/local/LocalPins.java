@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // If a node is running, check for VIPs before trying its lock. The user must be told to move the VIPs
-            // before being told to stop the node.
+            // Check for VIPs first, because acquiring the lock fails with advice to stop the running node. The user
+            // must move the VIPs away before stopping it.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -55,7 +55,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Calls the other packages on this host, and translates their exceptions into exit codes and messages. */
+/** Runs CLI operations on this host, and turns exceptions into exit codes and messages. */
 public final class LocalServices implements CommandServices {
 
     private final WarmUp warmUp = new WarmUp();

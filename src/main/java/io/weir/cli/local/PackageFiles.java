@@ -16,7 +16,7 @@ public final class PackageFiles {
 
     private PackageFiles() {}
 
-    /** @param arguments the output directory, and the configuration file to which the list of keys is appended */
+    /** @param arguments the output directory, followed by the path of the template for weir.edn */
     public static void main(String[] arguments) throws IOException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());

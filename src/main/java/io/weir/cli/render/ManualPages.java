@@ -108,7 +108,7 @@ public record ManualPages(CommandLine program) {
         return description.split("\n\n")[0].replace('\n', ' ').strip();
     }
 
-    /** Indented lines, such as examples, keep their layout: roff does not reflow text between .nf and .fi. */
+    /** Formats lines for roff. Indented lines are enclosed in .nf and .fi, so that roff does not reflow them. */
     private static String paragraphs(String... lines) {
         StringBuilder page = new StringBuilder();
         boolean isIndented = false;

@@ -117,7 +117,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Warn if this node is alone. The warnings above do not cover peers that shut down cleanly.
+        // Warn if this node is alone, even if its peers shut down cleanly.
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(
                     "warning: no peer is alive, so a failure of this host would end its connections; see 'weir cluster'");

@@ -28,7 +28,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                // The exception does not carry the HTTP status, so ask again to see whether the status is 404.
+                // Fall back to the older API only on a 404. The exception lacks the HTTP status, so repeat the request.
                 if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }

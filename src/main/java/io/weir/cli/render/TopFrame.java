@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  */
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
-    /** The lines of a page besides the target rows: 3 header lines, the table heading, and the line "and N more". */
+    /** The number of screen lines that are not target rows: 3 header lines, the table heading and the footer. */
     private static final int OTHER_LINES = 5;
 
     /** Computes the traffic rates between two samples, with one row for each pair of proxy and target. */

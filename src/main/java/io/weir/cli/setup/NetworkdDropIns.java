@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Plans to clear the drop-in files of any earlier setup, so that networkd stops adding the old addresses. */
+    /** Finds the drop-in files of an earlier setup. They will be emptied, so networkd stops adding old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -92,7 +92,7 @@ final class NetworkdDropIns {
         return file.endsWith(NAME);
     }
 
-    /** Overrides the umask, because networkd does not run as root and must read the file. */
+    /** Makes the file world-readable regardless of the umask, because networkd does not run as root. */
     static void makeReadable(Path file) throws IOException {
         Files.setPosixFilePermissions(file.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));

@@ -80,8 +80,8 @@ public final class SetupHost implements Network {
                     .findFirst();
             Neighbours.Entry cached = entry.get().orElse(null);
             if (cached != null && (cached.isFixed() || cached.isManaged() || cached.isLearned())) {
-                // Do not probe a permanent entry, or one that the kernel or a program keeps up to date. A probe would
-                // turn it into an ordinary dynamic entry.
+                // Do not probe a permanent, kernel-managed or externally learned neighbour entry. A probe would turn it
+                // into an ordinary dynamic entry.
                 return cached.confirmed().isPresent();
             }
             if (cached != null && !cached.isUnresolved()) {
@@ -135,7 +135,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Whether this is BIRD's own directory, as on Debian. Weir may write there although another user owns it. */
+    /** Whether this is a directory named "bird" and owned by the user "bird", as on Debian. Weir trusts that owner. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)

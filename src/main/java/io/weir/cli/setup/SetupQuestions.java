@@ -133,8 +133,8 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Ask again for one of the answers that may have caused the error. Each time the same error recurs, move on
-            // to the next of these answers.
+            // Several answers may have caused the error. Repeat one question at a time, and try the next if the error
+            // recurs.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -242,7 +242,7 @@ public final class SetupQuestions {
         return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
     }
 
-    /** Parses an IP address. The form 10.0.0.1/24 gets a specific error, as users paste it from {@code ip address}. */
+    /** Parses an IP address. Rejects a prefix length (10.0.0.1/24), which users often copy from {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // Warn if the operator's own keepalived.conf tracks Weir. The undo leaves that file in place, so this host
-        // could take the VIPs even if Weir has no proxies.
+        // Warn if keepalived checks Weir's readiness, but setup did not write keepalived.conf. The undo keeps that
+        // file, so this host could take the VIPs even if Weir has no proxies.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -165,10 +165,10 @@ public final class SetupUndo {
     }
 
     /**
-     * Runs all steps of the undo. It continues after a failed command, because a half-restored host serves no clients.
+     * Runs all steps of the undo. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands whether to run commands and rename the stored state. It is false if the files are outside
-     *     /etc, where no service reads them.
+     * @param runsCommands if false, only restores the files: no commands run, and the stored state is not renamed. Pass
+     *     false for files outside /etc
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();

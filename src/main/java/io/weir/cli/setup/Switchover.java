@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Replaces another load balancer on this host with Weir: provides the files, and the steps to switch over and back. */
+/** Plans the switch from another load balancer to Weir on this host: the files, the steps and the rollback. */
 public final class Switchover {
 
     private final Import imported;
@@ -65,8 +65,8 @@ public final class Switchover {
                 .filter(network::isTaken)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
-        // Reject a source address that another host uses, unless the peer already runs Weir. In that case the peer may
-        // rightly hold the address as the VRRP master.
+        // Reject a source address that is in use on another host. Skip this check if the peer already runs Weir,
+        // because the peer may hold the address as the VRRP master.
         if (!taken.isEmpty()
                 && !(peer.isPresent() && network.accepts(new Endpoint(peer.get(), Optional.empty(), port)))) {
             throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
@@ -77,10 +77,10 @@ public final class Switchover {
     }
 
     /**
-     * Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster.
+     * Creates Weir's files from the old load balancer's configuration. Enables clustering if a peer is given.
      *
-     * @param sources the default source addresses for full NAT. They are written to the settings, so a host that later
-     *     joins the cluster gets the same addresses
+     * @param sources the default source addresses for full NAT. They are stored in the settings, so that hosts joining
+     *     later get them too
      */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared, List<IpAddress> sources) {
         Map<String, String> settings = new LinkedHashMap<>();

@@ -63,7 +63,7 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes a text form, because {@code hashCode()} differs between processes. */
+    /** Hashes the target and check as text, because {@code hashCode()} differs between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);
@@ -123,7 +123,7 @@ final class CheckAssignment {
         if (check == null) {
             return 0;
         }
-        // Compute how many check intervals one check can occupy if it runs until its timeout.
+        // A slow check can last several intervals. Compute how many, from its timeout.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());
@@ -134,7 +134,7 @@ final class CheckAssignment {
         return elsewhere;
     }
 
-    /** Returns false only if the peer is known not to run health checks for the target. */
+    /** Whether the peer runs health checks for the target. Returns true if that is unknown. */
     boolean mayCheck(NodeId peer, ProxyTarget target) {
         Set<NodeId> nodes = nodesWithSameChecks();
         return !checks.containsKey(target)

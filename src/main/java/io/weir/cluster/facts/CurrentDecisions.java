@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Collects the check results, open circuit breakers and drains that this node sends to peers when sharing starts. */
+/** Collects this node's health results, open circuit breakers and drains, for the initial report to its peers. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
@@ -59,8 +59,9 @@ final class CurrentDecisions {
     }
 
     /**
-     * Gives the operator's decisions the oldest possible timestamp, so that any change on a peer overrides them. For
-     * example, a peer may have cancelled a drain while this node was down.
+     * Converts this node's drains and other operator decisions to facts for its peers. The facts get the oldest
+     * possible timestamp, so any change on a peer wins. For example, a peer may have cancelled a drain while this node
+     * was down.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

@@ -85,7 +85,7 @@ public final class DrainWait {
         hasUnclaimedFlows = held;
     }
 
-    /** After this node restarts, its drains wait for each of {@code peers} to rejoin, up to a timeout. */
+    /** Restores the drains after a restart. They wait until the given peers rejoin or a timeout expires. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** When health sharing is turned on, this node waits at least this long before it resends failed check results. */
+    /** The minimum delay between enabling health sharing and resending this node's failed check results. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -140,7 +140,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // apply the overrides locally too, so that they supersede older queued ones
+        learned(facts); // also apply the overrides on this node, where older overrides may still be queued
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -148,9 +148,9 @@ public final class FactExchange {
     }
 
     /**
-     * Sends an operator's decision to all nodes. It overrides the target's stored state and health check results.
+     * Sends an operator's decision to all nodes. The decision overrides the target's stored state and health checks.
      *
-     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
+     * @return false if this kind of state is not shared, or if the store has no room for another unconfigured target
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -179,10 +179,10 @@ public final class FactExchange {
     }
 
     /**
-     * Sets which kinds of target state are shared, such as health or drains. When a kind is turned off, the state
-     * already exchanged for it is discarded.
+     * Selects the target state to share with peers, such as health or drains. Disabling a category discards its shared
+     * state.
      *
-     * @param own supplies this node's target state; called after sharing has started, so that no change is missed
+     * @param own supplies this node's target state. It is called after sharing starts, so that no change is missed
      */
     public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
         Set<Kind> before = shared;
@@ -233,7 +233,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Peers need reports about healthy targets only if the nodes divide the health checks among themselves. */
+    /** Whether to report healthy targets to peers. This is needed only if the nodes split up the health checks. */
     private boolean reportsHealthy() {
         return trust.assignment.isShared() && peers.isReady();
     }
@@ -273,12 +273,13 @@ public final class FactExchange {
             store.sweep(clock.now());
             peers.askAny(random, clock.now());
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
-            // Resend all state to the engine, which may have missed updates during a configuration change.
+            // Resend this node's failed health check results. Health sharing was just turned back on, and the peers may
+            // have ignored the first report.
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend the failed check results. The peers ignored them until they learned that this node shares health
-            // again.
+            // Resend the failed health checks. The peers ignored them while health sharing on this node appeared to be
+            // off.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -305,7 +306,10 @@ public final class FactExchange {
         });
     }
 
-    /** Returns false if the frame is malformed. A sender that has not joined yet is ignored, and will retry. */
+    /**
+     * Handles a peer's frame, and returns false if it is malformed. Ignores peers that have not joined yet; they will
+     * retry.
+     */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

@@ -26,10 +26,10 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state, with an age that determines when the state expires.
+     * A target's health, circuit or drain state. The state expires by age.
      *
-     * @param ageMs the time since the target was last known to be configured on any node; 0 if the sender has the
-     *     target
+     * @param ageMs the time since the target was last seen in any node's configuration; 0 if it is in the sender's
+     *     configuration
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 

@@ -140,10 +140,7 @@ final class FactStore {
         }
     }
 
-    /**
-     * Lists the entries that are about to expire. An entry is kept if a peer confirms that the target is still
-     * configured.
-     */
+    /** Lists the entries that will expire soon, unless a peer confirms that their target is still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

@@ -217,7 +217,8 @@ record FactWriter(ByteBuffer out) {
     }
 
     /**
-     * Cuts a text to one line that fits in a frame. The sender must store the cut text too, so that all nodes agree.
+     * Truncates a text to one line that fits in a frame. The sender must also store this version, so that all nodes
+     * have the same text.
      */
     static String shortened(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");

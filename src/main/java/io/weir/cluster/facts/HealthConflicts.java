@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 final class HealthConflicts {
 
-    /** This many check results always fit into one frame. */
+    /** The maximum number of check results per message, chosen to fit into one frame. */
     static final int LIMIT = 64;
 
     private static final long INTERVAL_MS = 1_000;

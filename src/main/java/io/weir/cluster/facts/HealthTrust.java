@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * <p>A peer's "unhealthy" report becomes untrusted when the peer dies or stops checking the target, because the peer
  * would never report a recovery. Any node may replace an untrusted report.
  *
- * <p>Older Weir versions always accept the latest check result. They also notify their peers when a failed check opens
- * a circuit breaker.
+ * <p>Peers with an older Weir version behave differently: they always accept the latest check result, and they report
+ * when a failed check opens a circuit breaker.
  */
 final class HealthTrust {
 

@@ -19,6 +19,6 @@ public interface LocalChecks {
     /** Checks these targets now, because the peers' reports on their health are no longer valid. */
     void checkAnew(Set<ProxyTarget> targets);
 
-    /** Sets the targets that this node need not check, each mapped to the peers that check it. */
+    /** Makes this node skip the health checks of these targets. Each target maps to the peers that check it. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -84,8 +84,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a check result, and returns whether to send it to the peers. To overrule a trusted "unhealthy" report,
-     * this node must have seen the target fail and then recover. The first check after startup is therefore not enough.
+     * Stores a check result, and returns whether to send it to the peers.
+     *
+     * <p>A passed check overrules a trusted "unhealthy" report only if this node's previous check failed. So the first
+     * check after startup never does.
      *
      * @param failure the cluster's "unhealthy" report on the target, or null
      */
@@ -177,7 +179,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns the failed local checks that contradict a peer's initial "healthy" report. */
+    /** Returns this node's failed checks for targets that a peer has provisionally reported as healthy. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

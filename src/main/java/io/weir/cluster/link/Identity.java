@@ -58,8 +58,8 @@ public record Identity(
      * A node's readiness for a VIP failover. The lists identify peers by a {@link #mark hash} of their names.
      *
      * @param isOut whether the node is unable to take a VIP
-     * @param owners the peers that have replicated connections to the node
-     * @param incomplete the live peers that have not finished replicating to the node
+     * @param owners the peers from which the node has received flow replicas
+     * @param incomplete the live peers that have not sent all their replicas yet
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 
@@ -82,7 +82,7 @@ public record Identity(
         }
     }
 
-    // These bits share the first flag byte with the capabilities.
+    // Bits of the encoded identity's first flag byte. That byte also holds the Capability bits.
     private static final int NAMED = 2;
     private static final int OUT = 16;
     private static final int MARKS = 32;
@@ -107,8 +107,8 @@ public record Identity(
     }
 
     /**
-     * Tests the {@code PERSISTENCE} capability, because every Weir version that has it also accepts {@link
-     * LinkKind#CONFIG} links.
+     * Whether the node accepts {@link LinkKind#CONFIG} links. These have no capability flag, but every Weir version
+     * with {@code PERSISTENCE} accepts them.
      */
     public boolean takesConfigLinks() {
         return has(Capability.PERSISTENCE);

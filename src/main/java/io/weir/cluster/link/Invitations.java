@@ -22,7 +22,7 @@ public final class Invitations {
 
     private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
 
-    /** Creates a one-time token with which a new node can fetch {@code welcome}: the keyring and configuration. */
+    /** Creates a one-time token. A new node uses it to fetch the given message (keyring and configuration). */
     public String offer(byte[] welcome) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
@@ -80,7 +80,7 @@ public final class Invitations {
             case NO_KEY, WRONG_KEY ->
                 address + " refused the token: a token works once, for " + LIFETIME.toMinutes()
                         + " minutes, at the node that has printed it; run 'weir cluster invite' there";
-            // A node closes the connection without a message when its handshake timeout expires.
+            // TRUNCATED can be a timeout too: the other node then simply closes the connection.
             case TRUNCATED, TIMED_OUT ->
                 "the handshake with " + address
                         + " timed out or was interrupted: run the command again, and check the load of both hosts";

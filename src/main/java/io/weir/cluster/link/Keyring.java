@@ -95,7 +95,7 @@ public final class Keyring {
         return new Keyring(keys);
     }
 
-    /** Returns empty rather than a detailed error, which could reveal part of a secret. */
+    /** Parses a hex or Base64 key. Returns empty if it is invalid, as an error message could leak the key. */
     private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64

@@ -21,7 +21,7 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** Who answered an outgoing connection. The connection stays open only for {@code WANTED}. */
+    /** Classifies the node that accepted an outgoing connection. Only {@code WANTED} keeps the connection open. */
     enum Answer {
         WANTED,
         /**
@@ -33,9 +33,7 @@ public interface LinkHandler {
         WRONG_NODE
     }
 
-    /**
-     * Decides whether to keep an outgoing connection. Called if any node may answer, as when dialing a seed address.
-     */
+    /** Decides whether to keep an outgoing connection when no specific node was expected, as with a seed address. */
     default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }

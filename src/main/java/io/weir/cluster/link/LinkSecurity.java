@@ -7,7 +7,7 @@ public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
         return hasKeyOf(session) && (session.forwardSecret() || !requireForwardSecrecy);
     }
 
-    /** A session without encryption has the key id 0, and needs no key. */
+    /** Whether the keyring has the session's key. Always true for an unencrypted session (key id 0). */
     boolean hasKeyOf(Session session) {
         return session.key() == 0 || keyring.byId(session.key()).isPresent();
     }

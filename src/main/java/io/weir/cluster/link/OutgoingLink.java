@@ -92,8 +92,8 @@ public final class OutgoingLink implements AutoCloseable {
     }
 
     /**
-     * Whether the last attempt to connect failed in one of these ways: there was no TCP connection, one side rejected
-     * the handshake, or the connection closed before the handshake timeout.
+     * Whether the last connection attempt failed: TCP did not connect, the handshake was rejected, or the connection
+     * closed during the handshake. A handshake timeout does not count.
      */
     boolean isUnavailable() {
         return unavailable;
@@ -139,7 +139,10 @@ public final class OutgoingLink implements AutoCloseable {
         }
     }
 
-    /** Sends frames until the connection breaks, and reconnects if the keys change. Returns whether it connected. */
+    /**
+     * Connects, and sends frames until the connection breaks. Reconnects if the cluster keys change. Returns false if
+     * no connection was established.
+     */
     private boolean connect() throws InterruptedException {
         boolean connected = false;
         long timeoutAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
@@ -163,8 +166,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(broken);
                 failure = Optional.of(reason);
-                // A TCP proxy in front of a stopped peer accepts the connection and then closes it. So an early close
-                // also marks the peer as unavailable. A handshake timeout does not, because the peer may just be slow.
+                // Treat a close during the handshake as "peer unavailable", because a TCP proxy does that when the peer
+                // behind it is down. A handshake timeout may only mean that the peer is slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 listener.failed(reason);

@@ -16,7 +16,7 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
         /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
         /**
-         * The caller's protocol version is too old. A version 1 caller does not know this code, and reports "unknown
+         * The connecting node's protocol is too old. Nodes with protocol version 1 report this code as "unknown
          * version".
          */
         TOO_OLD

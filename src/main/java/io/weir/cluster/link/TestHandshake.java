@@ -56,7 +56,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // Send the remote node's address in place of ours, so that the remote node does not connect back to this host.
+        // Claim the remote node's address as ours. This keeps that node from connecting back to this host.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         var in = new BufferedInputStream(socket.getInputStream());

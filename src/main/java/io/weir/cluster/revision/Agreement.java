@@ -47,12 +47,12 @@ public final class Agreement {
     }
 
     /**
-     * The result of an accepted proposal.
+     * The result of a configuration change that the cluster has accepted.
      *
-     * @param stranded the cluster-wide number of connections to targets that the revision removes, by proxy
+     * @param stranded each proxy's number of connections to removed targets, summed over all nodes
      * @param nodes the number of nodes that checked the revision
-     * @param failures the errors of nodes that agreed to the revision but then failed to run it
-     * @param silent the peers that did not confirm in time that they run the revision
+     * @param failures the errors of nodes that accepted the revision but failed to apply it
+     * @param silent the peers that did not report their result in time
      */
     public record Outcome(
             Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
@@ -108,7 +108,7 @@ public final class Agreement {
         this.peers = peers;
     }
 
-    /** If the future fails with {@link RefusedException}, no node has applied the revision. */
+    /** Proposes a revision to the cluster. After a {@link RefusedException}, no node has applied it. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
         step(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);

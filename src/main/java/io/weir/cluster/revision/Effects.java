@@ -88,7 +88,7 @@ public final class Effects {
         return groups;
     }
 
-    /** An SRV name or a file stands for an unknown set of targets, so their shares of the traffic are unknown. */
+    /** Whether any targets come from SRV records or a file. Their shares of the traffic cannot be predicted. */
     private static boolean hasSource(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The configuration revisions that a node has. Nodes that have the same revisions agree on which one to run. */
+/** A node's stored configuration revisions. Nodes with the same history choose the same active revision. */
 public record History(Map<String, Header> all) {
 
     static final int KEPT = 200;
@@ -81,8 +81,8 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Returns the revisions that were discarded because the history diverged. Omits a revision if an operator has
-     * acknowledged its loss, or if the winning branch contains the same text.
+     * Returns the configuration revisions that were discarded when the nodes' histories diverged. Skips those that an
+     * operator has acknowledged, and those whose text is also in the surviving history.
      */
     public List<Header> lost() {
         List<Header> chain = chain();
@@ -92,8 +92,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // Match initial revisions by text, because a reinstalled node recreates its initial revision with a new id.
-        // Otherwise the operator would have to acknowledge the same conflict twice.
+        // Collect the texts of the initial revisions whose conflicts the operator has acknowledged. A reinstalled node
+        // recreates its initial revision with a new id, so matching by id would report the conflict again.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -113,13 +113,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether {@code first} matches a revision in {@code chain} apart from the access lists. Such a difference is
-     * harmless: a reinstalled node may have newer lists, and older Weir versions store none.
+     * Whether an initial revision equals any revision in the chain if access lists are ignored. Different lists are
+     * harmless: a reinstalled node may have newer ones, and older Weir versions store none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Do not ignore the access lists if the cluster has only one revision, and both "first" and "winner"
-                // contain lists.
+                // Exception: the lists do matter if both revisions embed lists and the cluster has no later revision.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
@@ -130,15 +129,15 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // If old revisions may have been pruned, also compare creation times: an ancestor cannot be newer than
-        // "oldest".
+        // If the chain may have been pruned, also compare creation times. An ancestor cannot be newer than the chain's
+        // oldest revision.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();
         return header.number() < oldest.number() && !isNewerChange;
     }
 
-    /** Like {@link #chain}, but continues with older ancestors if a revision in between is missing. */
+    /** Returns the newest revision and its ancestors. Unlike {@link #chain}, continues past a missing revision. */
     public List<Header> ancestry() {
         List<Header> chain = chain();
         Map<String, Header> earlier = new HashMap<>(all);

@@ -127,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. On failure, tries older revisions in turn, and stops at the running one. */
+    /** Applies the newest revision. If that fails, tries the other revisions that are newer than the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;

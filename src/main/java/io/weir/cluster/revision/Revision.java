@@ -89,7 +89,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Every node must compute an identical rollback revision, so no local time or node name is used. */
+    /** Builds a rollback revision. It must be identical on all nodes, so it omits the local time and node name. */
     static Revision rollbackOf(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         Origin origin = new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed");

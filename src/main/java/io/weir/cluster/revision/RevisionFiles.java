@@ -229,9 +229,9 @@ public final class RevisionFiles implements RevisionStore {
     }
 
     /**
-     * Records the running revision.
+     * Records which configuration revision is running.
      *
-     * @param unresolved the host names that currently fail to resolve. These names will not block the next startup
+     * @param unresolved the host names that currently fail to resolve; the next startup tolerates their failure
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));

@@ -40,12 +40,13 @@ public interface RevisionStore {
     /** Rescans for deleted revision files, and retries failed writes. Returns whether {@link #list} changed. */
     boolean repair();
 
-    /** Lists the revisions that a starting node tries to run, in order of preference. */
+    /** Lists the configuration revisions to try at startup, in order of preference. */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // Prefer the id from lastRun(), because a full disk can leave an outdated id in fallback().
+        // If the node had fallen back to an older revision, get that revision's id from lastRun(). The id in fallback()
+        // may be outdated if the disk was full.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -32,7 +32,7 @@ public final class EdnReader {
     private int openString;
 
     /**
-     * The previous token's name if it was a keyword; otherwise empty. Used to keep secret values out of syntax errors.
+     * The previous token, if it was a keyword. Syntax errors check it to avoid printing the value of a secret setting.
      */
     private String lastKey = "";
 
@@ -274,7 +274,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // For some invalid tokens, such as "1e+" and "a/b/c/d", the scanner's exception is not an EdnSyntaxException.
+        // Use a generic message if the scanner threw another exception type, as it does for "1e+" and "a/b/c/d".
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

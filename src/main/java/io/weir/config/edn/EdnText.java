@@ -144,7 +144,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the current word sits between two strings, like b in {@code "a "b" c"}. That hints at bad quoting. */
+    /** Whether a quote directly precedes and follows the current word. That suggests unescaped quotes in a string. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';

@@ -1,5 +1,5 @@
 /**
- * Parses EDN text, or converts a JSON tree, to values with paths and line numbers, and collects their errors. This
- * package does not interpret configuration keys, except to keep secret values out of error messages.
+ * Reads EDN text or a JSON tree into values that carry their path and line number. Also collects errors. This package
+ * interprets configuration keys only to keep secrets out of error messages.
  */
 package io.weir.config.edn;

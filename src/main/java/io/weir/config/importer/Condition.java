@@ -10,12 +10,12 @@ import java.util.function.Predicate;
 /**
  * The condition of an imported rule.
  *
- * @param keySets the server names and client prefixes by which {@link RuleList} indexes the rule. A matching connection
- *     has one key from every set. For example, "name a or b, and client in 10.0.0.0/8" gives {a, b} and {10.0.0.0/8}
+ * @param keySets the rule's index keys in {@link RuleList}. For example, "server name a or b, and client in 10.0.0.0/8"
+ *     gives the sets {a, b} and {10.0.0.0/8}. A connection must match one key in each set
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** A rule is indexed by a set of names or prefixes only up to this size, to save memory. */
+    /** To save memory, a set with more than this many names or prefixes is not indexed. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -147,7 +147,7 @@ public final class Directive {
         remarks.effects.add(Map.entry(this, effect));
     }
 
-    /** Reports the error that Weir cannot reproduce this directive. */
+    /** Reports an error: Weir has no equivalent for this directive. */
     void breaks(String text) {
         remarks.add(this, Remarks.Severity.BREAKS, text);
         affects(Effect.ANYTHING);

@@ -79,8 +79,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Ports can share a
-     * proxy only if these sets are equal.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) bound on the listener's port. Two ports are merged into one
+     * proxy only if they have the same wildcard addresses.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -124,8 +124,8 @@ final class Draft {
     }
 
     /**
-     * Splits listeners into groups, one per proxy. Each group is a full cross product of addresses, ports and
-     * protocols, because that is what a proxy listens on.
+     * Splits listeners into groups, one per proxy. A proxy listens on every combination of its addresses, ports and
+     * protocols, so each group must contain all its combinations.
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
@@ -196,8 +196,8 @@ final class Draft {
     }
 
     /**
-     * Converts an idle timeout, capped at Weir's maximum. A capped timeout gets no {@code :on-idle :reset}, which would
-     * reset connections too early.
+     * Converts an idle timeout, capped at Weir's maximum. If it is capped, omits {@code :on-idle :reset}, so that
+     * connections are not reset too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -110,9 +110,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets :proxy-protocol if Weir and HAProxy would otherwise disagree on sending a PROXY header with a health check.
-     * HAProxy omits the header if the server has a "port" or "addr" option. Weir omits it if the check uses a separate
-     * port.
+     * Sets a health check's :proxy-protocol if Weir's default differs from HAProxy's behavior. HAProxy omits the PROXY
+     * header if the server has a "port" or "addr" option. Weir omits it if the check uses a separate port.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
@@ -181,7 +180,7 @@ final class HaproxyCheck {
                 "method", Forms.string(option.words.size() > 3 ? option.word(2).toUpperCase(Locale.ROOT) : "OPTIONS"));
         common.put("path", path(option.wordOr(option.words.size() > 3 ? 3 : 2, "/")));
         common.put("expected-codes", "[\"200-399\"]");
-        // Before HAProxy 2.2, headers were appended to the HTTP version argument.
+        // Parse any headers that follow the HTTP version. That was the syntax before HAProxy 2.2.
         String.join(" ", option.from(4))
                 .lines()
                 .skip(1)

@@ -132,7 +132,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // A "return" with a 4xx status is not real traffic. Statistics sections use it to reject unknown paths.
+            // Ignore "return status 4xx", because statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

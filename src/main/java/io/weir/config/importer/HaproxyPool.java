@@ -189,7 +189,9 @@ final class HaproxyPool {
         }
     }
 
-    /** Completes the pool. Call this last, because most directives also affect the servers listed above them. */
+    /**
+     * Completes the pool. Call this after the whole section is read, as a directive can affect earlier server lines.
+     */
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
         servers.forEach(
@@ -258,7 +260,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // in TCP mode, HAProxy replaces these HTTP-based algorithms with round robin
+                if (isHttp) { // TCP mode is fine: HAProxy then uses round robin instead
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

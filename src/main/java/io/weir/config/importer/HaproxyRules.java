@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * For each HAProxy phase, maps the unsupported "accept" rules to their error messages. These errors matter only if
-     * a "reject" rule follows.
+     * The errors of unsupported HAProxy "accept" rules, grouped by phase (such as "connection"). They matter only if a
+     * "reject" rule follows.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
@@ -118,8 +118,7 @@ final class HaproxyRules {
     }
 
     /**
-     * Call this after the last rule. Ignores trailing unsupported "accept" rules, because HAProxy accepts by default
-     * anyway.
+     * Call this after the last rule. Unsupported "accept" rules at the end are ignored, as HAProxy accepts by default.
      */
     void finish() {
         unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));

@@ -249,8 +249,8 @@ final class HaproxySection {
     }
 
     /**
-     * Returns a backend's idle timeout. TCP mode uses "timeout tunnel", or else the shorter of the client and server
-     * timeouts. HTTP mode uses the longest timeout, because Weir cannot tell which phase a request is in.
+     * Returns a backend's idle timeout. In TCP mode, this is "timeout tunnel", which defaults to the shorter of the
+     * client and server timeouts. In HTTP mode, it is the longest timeout, because Weir cannot see a request's phase.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutMillisOr("client", NEVER);

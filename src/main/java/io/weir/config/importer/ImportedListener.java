@@ -23,7 +23,7 @@ record ImportedListener(Directive origin, IpAddress address, PortRange ports, Pr
         return List.of(address, ports, protocol);
     }
 
-    /** A dual-stack socket on :: also accepts IPv4 clients. */
+    /** Splits a dual-stack listener on [::] into an IPv4 and an IPv6 listener. */
     List<ImportedListener> perFamily(boolean isDualStack) {
         ImportedListener v4 = new ImportedListener(origin, ANY_V4, ports, protocol, device);
         return isDualStack && address.equals(ANY_V6) ? List.of(v4, this) : List.of(this);

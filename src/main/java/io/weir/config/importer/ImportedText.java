@@ -74,7 +74,8 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Proxy, List<Remarks.Remark>> remarks = new HashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // A warning that several proxies share goes at the top of the file. An error always stays with its proxy.
+            // If several proxies have the same warning, print it at the top of the file. Print errors next to their
+            // proxy.
             Proxy ofFirst = places.get(same.getFirst().about());
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !Objects.equals(places.get(remark.about()), ofFirst));

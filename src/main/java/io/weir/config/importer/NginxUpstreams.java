@@ -56,8 +56,8 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 pass.read(() -> pool.servers.add(server(pass, destination)));
-                // Let Weir start even if the name does not resolve. nginx also starts in that case if proxy_pass
-                // contains a variable.
+                // If proxy_pass contains a variable, nginx can start without resolving the name. An optional target
+                // lets Weir do the same.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {
@@ -173,7 +173,7 @@ final class NginxUpstreams {
         return server;
     }
 
-    /** Converts passive checks: nginx retries a failed connection on the next server, and marks servers as down. */
+    /** Imports nginx's passive health checks as Weir's retry and circuit breaker options. */
     private void failover(Pool pool, Use use, SequencedSet<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);

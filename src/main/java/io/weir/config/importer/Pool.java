@@ -29,7 +29,7 @@ final class Pool {
         return servers.stream().anyMatch(server -> server.host.contains(":") == (family == IpAddress.Family.V6));
     }
 
-    /** Makes all servers but the first into backups. A backup is used only if all servers before it have failed. */
+    /** Marks every server except the first as a backup. A backup is used only if all earlier servers have failed. */
     void chain() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }

@@ -173,8 +173,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. Weir's wildcard listener is dual-stack, so an IPv4-only listener may have to deny
-     * all IPv6 clients, and vice versa.
+     * Returns the prefixes for :deny. Weir's wildcard listener accepts both IPv4 and IPv6. If the imported listener
+     * accepted only one family, the other may have to be denied.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -186,8 +186,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the unwanted address family. If there is an :allow list, it is enough to deny that list's prefixes of
-        // this family.
+        // Deny the address family that the original listener did not serve. If there is an :allow list, only its
+        // prefixes need to be denied.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))

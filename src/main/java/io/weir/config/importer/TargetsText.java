@@ -39,14 +39,14 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets need different probes, write only the timing settings on the proxy. Each target then sets its
-        // own :type, which disables inheritance of :send, :expect, :steps and :command.
+        // If the targets need different health checks, share only the timing settings. A target that sets its own :type
+        // does not inherit :send, :expect, :steps or :command.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING);
         }
-        // Write :interval-ms and :timeout-ms on the proxy only if the targets agree on both values.
+        // Unless all targets have the same :interval-ms and :timeout-ms, remove both from the shared check.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }

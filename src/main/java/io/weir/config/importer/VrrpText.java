@@ -156,11 +156,11 @@ final class VrrpText {
     }
 
     /**
-     * Makes keepalived run the weir-vips script, so that VIPs added to Weir later also fail over. The script assigns
-     * these VIPs to the host that holds keepalived's first address.
+     * Makes keepalived run the weir-vips script, so that VIPs added to Weir later also fail over. These VIPs move
+     * together with the first virtual address in keepalived's configuration.
      *
-     * <p>The script runs every second and on VRRP state changes. Existing notify scripts take precedence, because
-     * keepalived allows only one per state.
+     * <p>The script runs every second and on VRRP state changes. keepalived allows only one notify script per state, so
+     * states that already have one are skipped.
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */
@@ -194,7 +194,7 @@ final class VrrpText {
                 });
     }
 
-    /** Removes the IPVS configuration, except for virtual servers that were not imported and their dependencies. */
+    /** Removes the IPVS configuration. If a virtual server was not imported, keeps it and the shared IPVS settings. */
     private void removeIpvs() {
         Set<Directive> imported =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -257,7 +257,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns the trackers that monitor {@code program}. Their checks would fail once the program is stopped. */
+    /** Returns keepalived's checks that monitor {@code program}. They would fail once it is stopped. */
     private List<Directive> trackersOf(String program) {
         return trackers.stream()
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

@@ -27,8 +27,8 @@ import java.util.function.Function;
 public final class GroupKind implements Kind<Group> {
 
     /**
-     * Only for serializing target lists and generating their JSON schema. Do not parse with it, because it lacks the
-     * proxy's defaults.
+     * An instance for writing target lists and generating their JSON schema. Do not use it for parsing, because it
+     * lacks the proxy's defaults.
      */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
@@ -123,10 +123,7 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /**
-     * Returns a key for detecting duplicate targets. An IP endpoint is its own key, because formatting it as text is
-     * slow.
-     */
+    /** Returns a key for detecting duplicate targets. IP endpoints are not converted to text, because that is slow. */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

@@ -49,7 +49,8 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // A check uses the proxy's PROXY protocol version, or version 1 if the proxy sends no header.
+        // This key is only a flag. The check uses the same PROXY protocol version as its proxy, and defaults to version
+        // 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,
@@ -87,8 +88,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive status codes into ranges. Short runs are not grouped, because older Weir versions cannot parse
-     * ranges.
+     * Groups long runs of consecutive status codes into ranges. Short runs stay as single codes, so that older Weir
+     * versions can still parse them.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

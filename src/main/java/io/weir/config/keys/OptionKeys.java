@@ -62,7 +62,10 @@ final class OptionKeys {
                     keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
         }
 
-        /** Reads an option without a default. {@code otherwise} documents what happens if the option is omitted. */
+        /**
+         * Reads an option that has no default. The argument {@code otherwise} is help text on the effect of omitting
+         * it.
+         */
         <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
             return keys.skipIfMissing(name)
                     ? Optional.empty()

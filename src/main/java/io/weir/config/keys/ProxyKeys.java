@@ -175,7 +175,7 @@ public final class ProxyKeys {
         }
     }
 
-    /** Whether the listener does not accept the protocol. Returns false if the listener failed to parse. */
+    /** Whether the listener was parsed successfully but lacks this protocol. */
     private static boolean lacks(Optional<Listen> listen, Protocol protocol) {
         return listen.isPresent() && !listen.get().protocols().contains(protocol);
     }

@@ -81,9 +81,7 @@ public final class TargetKeys {
     private final Kind<HealthCheck> healthCheck;
     private final Kind<Integer> ports = Kind.PORT.withReader(this::portOrSame);
 
-    /**
-     * The proxy's ports if it listens on several, otherwise empty. Only a multi-port proxy's targets may omit :port.
-     */
+    /** The ports of a multi-port proxy, whose targets may omit :port. Empty for a proxy with one port. */
     private final List<PortRange> listenerPorts;
 
     TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {
@@ -186,8 +184,8 @@ public final class TargetKeys {
     }
 
     /**
-     * Reads a target's :port. A range must equal the listener's range, and is returned as 0 ("keep the destination
-     * port").
+     * Reads a target's :port. For a port range, returns 0, which means "keep the destination port". Only the listener's
+     * own range is allowed.
      */
     private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {

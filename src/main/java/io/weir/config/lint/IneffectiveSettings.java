@@ -311,7 +311,7 @@ public final class IneffectiveSettings {
 
     private void checks() {
         if (!settings.control().health().enabled()
-                && !lines.has("settings.health-check-enabled") // not switched off on purpose
+                && !lines.has("settings.health-check-enabled") // do not warn if checks are explicitly off
                 && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(settings))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {

@@ -6,11 +6,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes one configuration key. The key is required if both {@code fallback} and {@code otherwise} are empty.
+ * Describes one configuration key. A key without a default value or a default text is required.
  *
  * @param value the getter; if it returns empty, the key is omitted from the output
  * @param fallback the default value, if any
- * @param otherwise the text that the manual shows in place of a default value
+ * @param otherwise the default text, which the manual shows in place of a value
  * @param meaning the key's description in the manual
  */
 public record Key<R, T>(

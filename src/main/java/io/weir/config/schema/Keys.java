@@ -82,7 +82,7 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a view that marks each key declared through it with the given restart requirement. */
+    /** Returns a view for declaring keys that have the given restart requirement. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
@@ -113,7 +113,7 @@ public final class Keys<R> {
         return value == null || value.edn() instanceof Edn.Nil ? Optional.empty() : Optional.of(value);
     }
 
-    /** Reads a key without declaring it. A nil value counts as missing. */
+    /** Reads a key without adding it to the configuration schema. A nil value counts as missing. */
     public <T> Optional<T> read(String name, Reader<T> reader) {
         section.known.add(name);
         Optional<Value> value = written(name);
@@ -121,8 +121,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Returns true if the key is absent, so that the caller can use the default at once. This speeds up parsing. Always
-     * returns false while {@link #declaredBy} runs, which must see every key.
+     * Returns true if the key is absent, so that the caller can skip it to save time. Nothing is skipped while {@link
+     * #declaredBy} collects the list of all keys.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -160,7 +160,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and reads one key. In each method, {@code value} is the getter that serialization uses. */
+    /** Declares and reads one configuration key. Each method takes a getter, which is used to serialize the key. */
     public final class Declaration {
 
         private final String name;
@@ -178,8 +178,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Wraps a getter's result in an Optional. Parsing never calls the getter, so it gets a stub that needs no
-         * allocation.
+         * Wraps a getter's result in an Optional. During parsing the getter is unused, so this returns a stub to save
+         * an allocation.
          */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
@@ -195,7 +195,11 @@ public final class Keys<R> {
             return read(name, kind).orElse(fallback);
         }
 
-        /** Reads a key that may be missing or nil. The manual shows {@code otherwise} as the key's default. */
+        /**
+         * Reads a key that may be missing or nil.
+         *
+         * @param otherwise the manual's description of the default
+         */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
             return read(name, kind);
@@ -218,8 +222,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that is inherited from another section if omitted. An explicit nil disables inheritance, so nil
-         * is kept on output.
+         * Reads a key whose default is inherited from another section. An explicit nil disables inheritance, so
+         * serialization must keep it.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

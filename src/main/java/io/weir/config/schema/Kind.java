@@ -120,7 +120,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /** Accepts a secret string. Errors show {@code what}, such as "an api-key", instead of the secret. */
+    /** Accepts a secret string. Error messages replace it with the given description, such as "an api-key". */
     static Kind<String> secret(String what, int minLength) {
         String allowed = what + " is a string of at least " + minLength + " characters without blanks";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
@@ -175,8 +175,9 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * Accepts a string and converts it with {@code parser}. The hint {@code allowed} is appended to parse errors,
-     * except to an {@link AdvisingException}, which has its own hint.
+     * Accepts a string and converts it with {@code parser}.
+     *
+     * @param allowed a hint to append to parse errors; not used for an {@link AdvisingException}, which has its own
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {

@@ -51,7 +51,7 @@ public record Structure<R>(
         return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
     }
 
-    /** Returns a copy with a named JSON schema, which other schemas can refer to. {@code more} adds schema keywords. */
+    /** Returns a copy whose JSON schema has this name and these extra keywords. Other schemas can refer to the name. */
     public Structure<R> named(String schemaName, Map<String, Object> more) {
         return new Structure<>(allowed, record, defaults, keys, schemaName, more);
     }

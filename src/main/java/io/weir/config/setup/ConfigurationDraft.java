@@ -45,8 +45,8 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
     }
 
     private String proxy(IpAddress vip) {
-        // The other node gets a copy of this file, but its interface names may differ. So name an interface only if
-        // the user has specified one.
+        // In a pair, omit the interface name unless the user gave one. The peer gets a copy of this file, and its
+        // interface names may differ.
         boolean namesInterface = request.peer().isEmpty() || request.clients().isPresent();
         return """
                     {:name "%s"

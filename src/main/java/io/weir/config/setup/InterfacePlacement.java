@@ -125,7 +125,7 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds the interface for a NAT source address if --address-hook is set. Uses routes instead of subnets, because
+     * Finds the interface for a NAT source address; empty without --address-hook. Looks at routes, not subnets, because
      * some clouds give each host only a /32.
      */
     private Optional<String> routedByHook(IpAddress source) {
@@ -134,8 +134,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Checks that a VRRP pair has a floating NAT source address. A VIP can serve as one only if the backends are
-     * reached through the VIP's interface.
+     * Checks that a VRRP pair has a floating NAT source address. The VIP itself will do if it is on the interface that
+     * leads to the backends.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);

@@ -43,7 +43,8 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
         String command = Stream.concat(vips.stream(), gateways.stream())
                 .map(held -> held.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
-        // Without gateways there is no VRRP sync group, so the instance itself must track the weir_ready script.
+        // The VRRP sync group normally tracks the weir_ready script. Without gateways there is no such group, so the
+        // VRRP instance tracks the script.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String notify = Stream.of("master", "backup", "fault", "stop")
                 .map(state -> "    notify_" + state + " " + command + "\n")

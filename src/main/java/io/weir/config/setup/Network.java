@@ -66,7 +66,7 @@ public interface Network {
         return find(address).isPresent();
     }
 
-    /** Returns the local address from which to reach {@code other}, but never one of the floating addresses. */
+    /** Returns this host's source address for reaching the given address. Skips floating addresses, such as VIPs. */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> floating) {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !floating.contains(held.address()))

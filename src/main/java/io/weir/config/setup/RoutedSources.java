@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides to which BGP routers the full NAT source addresses are announced. These routers must be on the target-facing
+ * Chooses the BGP routers that get routes to the NAT source addresses. These routers must be on the target-facing
  * interface, because replies are accepted only there.
  */
 public final class RoutedSources {

@@ -46,7 +46,7 @@ public final class Setup {
         return new ConfigurationDraft(request, place).ownSources();
     }
 
-    /** Replaces the source addresses in a peer's configuration text with {@code own}, unless that list is empty. */
+    /** Puts this node's source addresses into a peer's configuration text. An empty list leaves the text unchanged. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         String key = ConfigurationDraft.vector(":source-addresses", own);
         return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
@@ -104,9 +104,9 @@ public final class Setup {
 
     /**
      * Returns the VIPs and source addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev
-     * INTERFACE}. Skips addresses that the host already has, or that are outside its subnets.
+     * INTERFACE}. Skips addresses outside the host's subnets, and addresses that the host has without the service.
      *
-     * @param added the addresses that the service already adds. They are returned even if the host has them now
+     * @param added the addresses that the installed service adds now
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

@@ -96,8 +96,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether a load balancer may also be a backend. This requires full NAT, because setup does not give the standby
-     * node a return route (for NAT) or the VIP (for DSR).
+     * Whether a load balancer may also be a backend. Only full NAT allows this. A backend on the standby node would
+     * lack the return route that NAT needs, and the VIP that DSR needs.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -111,10 +111,7 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /**
-     * Returns {@code vip} if its backends use the same address family. Otherwise returns another VIP in the backends'
-     * family.
-     */
+    /** Returns a VIP in the same address family as the given VIP's backends. Prefers the given VIP. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -70,7 +70,9 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         return links;
     }
 
-    /** Connecting a datagram socket makes the kernel choose a source address, and sends no packet. */
+    /**
+     * Returns this host's source address for the target. Connecting a UDP socket reveals it without sending a packet.
+     */
     private static Optional<IpAddress> sourceTowards(Destination target) {
         if (!(target instanceof Destination.Fixed fixed)) {
             return Optional.empty();

@@ -29,7 +29,10 @@ public final class AbiCheck {
 
     private AbiCheck() {}
 
-    /** Checks only the types that the BPF object contains, because the compiler omits unused structs and enums. */
+    /**
+     * Returns the types whose layout differs in this BPF object. Missing types are fine: the compiler omits unused
+     * ones.
+     */
     static List<String> differences(Btf types) {
         return describe(types).entrySet().stream()
                 .filter(type -> !type.getValue().equals(DESCRIPTIONS.get(type.getKey())))
@@ -52,7 +55,10 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Do not change the format of the descriptions: their hash names the directory of pinned maps. */
+    /**
+     * Describes each struct, enum and map as text. Keep the format stable, because the pin directory's name is a hash
+     * of this text.
+     */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.abi;
 
-/**
- * The structs of {@code bpf/abi/diagnosis.h}. If a struct contains a {@code struct flow_ends}, that is its first
- * member.
- */
+/** The structs of {@code bpf/abi/diagnosis.h}. A nested {@code struct flow_ends} is always at offset 0. */
 public final class DiagnosisAbi {
 
     public static final int NO_PROXY = -1;

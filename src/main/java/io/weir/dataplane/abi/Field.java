@@ -54,8 +54,10 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Reads this field from the struct at offset {@code struct} of a byte array. This is several times faster than
-     * reading a memory segment, because Weir runs without the JVM's optimizing JIT compiler (C2).
+     * Reads this field from a byte array. That is several times faster than reading a memory segment, because Weir runs
+     * without the C2 JIT compiler.
+     *
+     * @param struct the struct's offset in the array
      */
     public long get(byte[] bytes, int struct, int index) {
         int at = struct + offset(index);

@@ -70,8 +70,7 @@ public final class FlowAbi {
         public static final Field TARGET = LAYOUT.field("target");
 
         /**
-         * The flow's index in the flow table. The reply to an {@code ORDER_READ} command carries it in the padding
-         * field.
+         * The reply to an {@code ORDER_READ} command reuses the padding field for the flow's index in the flow table.
          */
         static final Field PLACE = LAYOUT.field("pad");
 

@@ -18,7 +18,7 @@ public record Jiffies(int hz) {
     private static final long MILLIS = 1000;
     private static final long WORD = 0xffffffffL;
 
-    /** Derives the tick rate from simultaneous readings of the low 32 bits of jiffies and of the monotonic clock. */
+    /** Derives the kernel's HZ from two simultaneous readings: jiffies (low 32 bits) and the monotonic clock. */
     public static Jiffies at(long jiffies, long nanos) {
         int best = POSSIBLE[0];
         long least = Long.MAX_VALUE;
@@ -64,7 +64,8 @@ public record Jiffies(int hz) {
     }
 
     /**
-     * Returns the elapsed jiffies. Clamps to 0, because a packet may update {@code then} after {@code now} was read.
+     * Returns the jiffies since a timestamp, but at least 0. A packet may update the timestamp after the clock was
+     * read.
      */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));

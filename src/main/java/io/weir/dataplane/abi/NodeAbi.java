@@ -75,7 +75,9 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC address of another backend of a DSR VIP. Used when this host is also a backend of that VIP. */
+    /**
+     * The MAC address of a remote backend of a DSR VIP. It is needed only if this host is itself a backend of the VIP.
+     */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

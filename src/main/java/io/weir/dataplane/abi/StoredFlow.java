@@ -90,7 +90,7 @@ public final class StoredFlow {
         return target(getByte(FlowAbi.Flow.MODE), tunnel());
     }
 
-    /** Returns the flow's target. Pass 0 for both arguments if the record's format is too old to have these fields. */
+    /** Returns the flow's target. Old record formats have no mode or tunnel; pass 0 for them. */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
         return new Flow.Peer(
@@ -121,7 +121,10 @@ public final class StoredFlow {
         return FlowState.of(getByte(FlowAbi.Flow.STATE));
     }
 
-    /** Must match {@code is_open()} in {@code bpf/flow/state.h}. A TCP flow stays open after its idle timeout. */
+    /**
+     * Whether the connection is open. A timed-out TCP flow still counts as open. Keep this in sync with {@code
+     * is_open()} in {@code bpf/flow/state.h}.
+     */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getByte(FlowAbi.Flow.FLAGS);
@@ -144,7 +147,11 @@ public final class StoredFlow {
         return splice(getInt(FlowAbi.Flow.ACKNOWLEDGMENT), getByte(FlowAbi.Flow.SCALES));
     }
 
-    /** Returns the flow's source after NAT. {@code addresses} looks up an address in the BPF map {@code sources}. */
+    /**
+     * Returns the flow's source after NAT.
+     *
+     * @param addresses converts a source index to its IP address
+     */
     public Optional<TranslatedSource> source(IntFunction<IpAddress> addresses) {
         int mode = getByte(FlowAbi.Flow.MODE);
         if ((mode & FlowAbi.MODE_FULL_NAT) == 0) {
@@ -159,10 +166,7 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /**
-     * Returns a DSR flow's encoded {@link Tunnel}, or 0 if there is none. DSR flows reuse the field {@code client_hop}
-     * for it.
-     */
+    /** Returns a DSR flow's encoded {@link Tunnel}, or 0 if none. It is stored in the field {@code client_hop}. */
     public int tunnel() {
         return hasMode(FlowAbi.MODE_DSR) ? getInt(FlowAbi.Flow.CLIENT_HOP) : 0;
     }

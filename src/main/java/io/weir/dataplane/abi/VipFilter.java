@@ -21,7 +21,7 @@ public final class VipFilter {
         this.words = words.clone();
     }
 
-    /** An empty Optional stands for a listener on any address. */
+    /** Creates a filter for the listeners' addresses. An empty Optional means any address. */
     public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
         VipFilter filter = new VipFilter(new int[BITS / Integer.SIZE]);
         Arrays.fill(filter.words, -1);
@@ -29,7 +29,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** An empty Optional stands for a listener on any address. */
+    /** Lets a listener's address pass the filter, by clearing its bit. An empty Optional lets all addresses pass. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

@@ -86,7 +86,10 @@ final class AttachmentStatus {
         return all;
     }
 
-    /** A kernel error is only logged, because the status is merely informational. */
+    /**
+     * Reads the interfaces' link states and TC programs. Errors are only logged, because the status is just
+     * informational.
+     */
     private void readKernel(Map<String, Integer> indices) {
         refreshedAt = System.nanoTime();
         try {

@@ -200,7 +200,10 @@ public final class Attachments {
         ModeChoice.of(host, link(host, name, hook.interfaceIndex()), hook.mode());
     }
 
-    /** Detaches the old program first, because native and generic XDP cannot run together. */
+    /**
+     * Changes an interface's XDP mode. Native and generic XDP cannot run together, so the old program is detached
+     * before the new one is attached.
+     */
     private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
         Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
         if (wanted.mode() == XdpMode.TC) {
@@ -256,8 +259,8 @@ public final class Attachments {
     }
 
     /**
-     * If XDP is running, reattach only after an MTU change, which can break it. Otherwise retry XDP after any change to
-     * the NIC.
+     * Whether to attach XDP again. A running XDP program needs this only after an MTU change. If XDP is not running,
+     * any change to the NIC triggers a retry.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();
@@ -277,7 +280,7 @@ public final class Attachments {
         return xdp.interfaces();
     }
 
-    /** Also works if the interface has been deleted. */
+    /** Detaches the XDP and TC programs, even if the interface has been deleted. */
     public void detach(String name) {
         int index = NetworkInterfaces.index(name).orElse(0);
         xdp.detach(name);

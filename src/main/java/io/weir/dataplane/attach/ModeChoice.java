@@ -37,8 +37,8 @@ public final class ModeChoice {
 
     /**
      * @param wanted the configured attachment mode
-     * @param hasMembers for a bond, whether it has member NICs. An empty bond gets TC, because an XDP program would
-     *     keep NICs without XDP support from joining the bond later
+     * @param hasMembers whether a bond has member NICs. An empty bond uses TC, so that NICs without XDP support can
+     *     still join it
      * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
@@ -49,7 +49,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Give a separate reason for loopback, where TC is Weir's choice and not the operator's.
+        // Handle loopback first. Weir itself requests TC there, so the reason "set by :xdp-mode" would be wrong.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

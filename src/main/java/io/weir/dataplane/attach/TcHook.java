@@ -56,8 +56,8 @@ public final class TcHook {
     }
 
     /**
-     * Returns the interfaces that may have a Weir clsact filter. Filters cannot be pinned, so all of Weir's interfaces
-     * are candidates.
+     * Returns the interfaces that may have a Weir clsact filter. These are all of Weir's interfaces, because filters
+     * have no pins that show where they are.
      */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();

@@ -34,7 +34,7 @@ public final class FlowCommandCodec {
     private Map<Integer, String> knownNames = Map.of();
     private Map<String, Integer> proxyNumbers = Map.of();
 
-    /** @param proxyNames supplies the proxies' names by number, as a new immutable map after each change */
+    /** @param proxyNames supplies an immutable map from proxy number to name; each change must create a new map */
     public FlowCommandCodec(Jiffies jiffies, Supplier<Map<Integer, String>> proxyNames) {
         this.jiffies = jiffies;
         this.proxyNames = proxyNames;
@@ -55,7 +55,7 @@ public final class FlowCommandCodec {
         FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
     }
 
-    /** The command must be zeroed, because an IPv4 address fills only the first of the field's four words. */
+    /** The caller must zero {@code command} first, because an IPv4 address fills only part of the field. */
     private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             field.set(command, address.low());

@@ -56,8 +56,8 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     /**
-     * Asks the BPF program to delete the flows. Deleting from Java could race with a packet, so that a flow's end is
-     * counted twice.
+     * Asks the BPF program to delete the flows. Deleting them from Java could race with a packet and count the same
+     * close twice.
      */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {

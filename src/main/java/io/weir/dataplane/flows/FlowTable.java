@@ -42,8 +42,8 @@ public final class FlowTable {
     private final Optional<BpfMap> marks;
 
     /**
-     * @param settings shows whether per-flow counters are enabled; reading them costs one more lookup for each flow
-     * @param marks the map {@code route_marks}, which exists only if the data path has had an SNI route
+     * @param settings says whether per-flow counters are enabled. Reading the counters costs one more lookup per flow
+     * @param marks the map {@code route_marks}; empty until the first SNI route is added
      */
     public FlowTable(BpfMaps maps, SettingsTable settings, Optional<BpfMap> marks) {
         this.maps = maps;
@@ -132,7 +132,7 @@ public final class FlowTable {
         return found;
     }
 
-    /** Reads the clock only once, so all flows' ages refer to the time when the reader was created. */
+    /** Decodes flow records. All ages are relative to the time at which this reader was created. */
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =

@@ -28,10 +28,10 @@ public final class HalfOpenTargets {
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 10;
 
-    /** How long a drain waits for replies on a {@code :per-datagram} flow, counted from the flow's last datagram. */
+    /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** How long a drain waits for the ACK of a flow's PROXY header, counted from the flow's last packet. */
+    /** If a flow's PROXY header is unacknowledged, a drain waits until the flow has been idle for this long. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -54,8 +54,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Counts a target's half-open flows. Call this before counting active flows, or a flow that becomes active between
-     * the two calls is missed.
+     * Counts a target's half-open flows. Call this before counting active flows. The opposite order would miss a flow
+     * that becomes active in between.
      */
     public long on(int target) {
         return counters.halfOpen(target);

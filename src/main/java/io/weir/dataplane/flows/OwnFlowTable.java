@@ -41,8 +41,8 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = codec;
         this.counters = new Counters(maps);
-        // Peers treat a new table id as the loss of all flows. So use the id of the target map, which a resize does not
-        // replace.
+        // The table id must survive a resize, because peers treat a new id as the loss of all flows. So derive it from
+        // the target map, which a resize keeps.
         this.table = boot() ^ maps.map(MapShape.TARGETS).info().id();
     }
 

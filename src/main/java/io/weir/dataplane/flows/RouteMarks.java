@@ -44,7 +44,7 @@ public final class RouteMarks {
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
-    /** Stores each flow's SNI route under the flow's new index. Call this after moving the flows to a new table. */
+    /** Copies the flows' SNI routes from the old BPF maps to the new ones. The flows must already have been copied. */
     public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
         BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);

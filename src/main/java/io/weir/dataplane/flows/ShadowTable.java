@@ -208,7 +208,7 @@ public final class ShadowTable implements Shadows {
     }
 
     /**
-     * Runs the command {@code order} on replicated flows, and returns how many flows it changed.
+     * Runs a data path command on replicated flows, and returns how many flows it changed.
      *
      * @param numbers the ids of the peers whose flows are visited
      */

@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that no replicated flow used in the last scan. The set holds unused targets instead of
-     * used ones, so that the configuration limits its size.
+     * The configured targets that had no replicated flows in the last scan. A set of the targets with flows could grow
+     * larger than the configuration.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

@@ -29,7 +29,7 @@ public final class DataPathLocations {
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
             return notFound(pinPath, HostRecord.pinned());
-        } catch (DataplaneException unreadable) { // the records only add hints to the message
+        } catch (DataplaneException unreadable) { // report the error without hints about other pin paths
             return notFound(pinPath, List.of());
         }
     }

@@ -72,7 +72,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // A VLAN can be configured on the interface itself, or on its master (a bond or bridge).
+        // Find the interfaces that carry VLANs and strip their tags. The VLAN may also be on a parent bond or bridge.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)

@@ -120,7 +120,7 @@ public final class HostRecord {
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Writes the current network namespace to the record file. Other Weir instances find this one by that file. */
+    /** Records the current network namespace in a file, so that other Weir instances can find this instance. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }
@@ -214,8 +214,8 @@ public final class HostRecord {
     }
 
     /**
-     * Runs {@code work} under a host-wide lock, which is not reentrant. A process must hold the lock while it reads the
-     * files of other data paths and changes its own file.
+     * Runs a task under a host-wide, non-reentrant lock. Each Weir instance records its host changes in a file. Hold
+     * the lock to read other instances' files and update this instance's file.
      */
     static synchronized <T> T withHostLock(Supplier<T> work) {
         try (LockFile.Held _ = HOST_LOCK.lock()) {

@@ -31,8 +31,8 @@ public enum KernelFeature {
     }
 
     /**
-     * Returns the features that the kernel lacks, or empty if this thread may not load BPF programs. If the JIT is
-     * missing, the list has only {@link #JIT}, because other probes need the JIT.
+     * Returns the features that the kernel lacks. The Optional is empty if this thread has no permission to load BPF
+     * programs. A missing {@link #JIT} is reported alone, because the other probes need it.
      */
     static Optional<List<KernelFeature>> missing() {
         return KernelProbes.ifPermitted()

@@ -41,8 +41,8 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
     }
 
     /**
-     * Returns a message that the kernel does not support a BPF program. Empty if this process lacks a capability,
-     * because that could be the real cause.
+     * Returns an error message that blames the kernel for rejecting a BPF program. Returns empty if a missing
+     * capability could be the cause.
      */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()

@@ -40,7 +40,7 @@ public record MapSets(Path root) {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the directory whose maps have this build's layouts. */
+    /** Returns the directory of pinned maps that match this build's ABI. */
     public Optional<Path> own() {
         return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }
@@ -110,7 +110,7 @@ public record MapSets(Path root) {
         return maps;
     }
 
-    /** The maps of one directory. {@code isOwnAbi} means that they have this build's layouts. */
+    /** The BPF maps pinned in one directory. {@code isOwnAbi} is true if their struct layouts match this build. */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {

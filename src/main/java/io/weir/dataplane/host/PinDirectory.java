@@ -99,8 +99,8 @@ public record PinDirectory(Path root) {
     }
 
     /**
-     * Creates or removes an empty directory in {@code links} that shows that TC filters are attached. Filters cannot be
-     * pinned, so scripts such as {@code weir-ready} need this marker to detect an attached data path.
+     * Creates or removes the marker for attached TC filters, an empty directory in {@code links}. Filters cannot be
+     * pinned, so scripts such as {@code weir-ready} need this marker to detect them.
      */
     public void markFilters(boolean areAttached) {
         Path mark = root.resolve(LINKS).resolve(FILTER_MARKER);
@@ -146,7 +146,7 @@ public record PinDirectory(Path root) {
         return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTER_MARKER);
     }
 
-    /** Treats every file in a directory of maps as a map, because other versions may use other map names. */
+    /** Whether a pin is a map. Any file name counts, because other Weir versions may use other map names. */
     private static boolean isMap(Path pin) {
         return !Files.isDirectory(pin);
     }

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sets the sysctls of stacked devices, such as macvlans, VLANs and bridges, on top of the data path's interfaces. These
- * sysctls matter because the stacked devices receive the packets that the data path passes to the kernel. A stacked
- * device can appear at any time: keepalived creates its macvlans at each start.
+ * Sets sysctls on macvlans, VLANs and bridges that are stacked on Weir's interfaces. When the data path passes a packet
+ * to the kernel, such a device may receive it. New devices can appear at any time: keepalived creates its macvlans at
+ * each start.
  */
 public final class StackedDevices {
 

@@ -18,9 +18,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Changes the sysctls that the data path needs, and restores them on detach. BPF route lookups need forwarding on each
- * interface, and targets in 127.0.0.0/8 need {@code route_localnet} to be reachable from other hosts. Several Weir
- * instances can share a host: each records the original values, and the last to detach restores them.
+ * Changes the sysctls that the data path needs, and restores them on detach.
+ *
+ * <p>It enables forwarding on each interface, for BPF route lookups. It enables {@code route_localnet} for targets in
+ * 127.0.0.0/8, so that other hosts can reach them.
+ *
+ * <p>If several Weir instances share a host, each records the original values, and the last to detach restores them.
  *
  * @param report receives one message for each sysctl that is changed
  */
@@ -192,7 +195,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
                         && entry.before().matches("-?[0-9]{1,10}");
     }
 
-    /** Restores the sysctls in the order of their changes, except those that another Weir instance needs. */
+    /** Restores the sysctls, oldest change first. Skips any sysctl that another Weir instance needs. */
     public void restore() {
         restore(_ -> true);
     }

@@ -57,9 +57,9 @@ final class AccessLists {
     }
 
     /**
-     * Deletes the access lists whose ids are not in {@code used}.
+     * Deletes all access lists except those with the given ids.
      *
-     * @param isComplete whether {@code writtenIds} is known to include every list in the BPF map
+     * @param isComplete false if the BPF map may hold lists that are missing from {@code writtenIds}
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

@@ -98,7 +98,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    /** Throws like {@link #program} if the kernel refuses a program. */
+    /** Waits until the required BPF programs are loaded. Throws if the kernel refuses one. */
     public void awaitPrograms() {
         alwaysNeeded().forEach(this::program);
     }
@@ -282,10 +282,10 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     }
 
     /**
-     * Retries after temporary errors. The BPF program that arms the timer may not block, so it fails if no memory is
-     * free right now, or if the timer is running on another CPU.
+     * Starts the flow expiry timer, and retries after temporary errors. Such errors occur if no memory is free, or if
+     * the timer is running on another CPU, because a BPF program cannot wait.
      *
-     * @param arm runs that program, and returns 0 or an errno
+     * @param arm runs the BPF program that starts the timer; returns 0 or an errno
      * @param pause waits for a number of nanoseconds
      */
     static void armExpiryTimer(IntSupplier arm, LongConsumer pause) {

@@ -33,7 +33,7 @@ public final class ConfigTables implements AutoCloseable {
 
     private boolean mayHaveUnused;
 
-    /** @param sourcesOfFlows returns the keys of the map {@code sources} that flows still use */
+    /** @param sourcesOfFlows returns the indices of the source addresses that are still in use by flows */
     public ConfigTables(BpfMaps maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(maps);
@@ -53,8 +53,8 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of existing flows when the VIP filter is rebuilt. A flow can still use the VIP of a
-     *     removed listener
+     * @param addFlows a callback that adds the existing flows' VIPs to a rebuilt filter. Flows can outlive their
+     *     listener
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());
@@ -84,7 +84,7 @@ public final class ConfigTables implements AutoCloseable {
         Collection<Image.Service> used = services.services().values();
         Set<Long> lists = new HashSet<>();
         used.forEach(service -> lists.add(service.options().access().id()));
-        lists.remove(0L); // the id of listeners without an access list
+        lists.remove(0L); // 0 means "no access list"
         access.retain(lists, isComplete);
         proxies.retain(used.stream().map(Image.Service::proxy).collect(Collectors.toSet()));
     }

@@ -20,7 +20,10 @@ final class ConnectionTable {
     private final ServiceTable services;
     private final TargetTable targets;
 
-    /** Removals since the last cleanup. Starts at 1, because the previous process may have left counters behind. */
+    /**
+     * The number of targets and listeners removed since the last cleanup. Starts at 1 to force a cleanup of the
+     * previous process's counters.
+     */
     private int removals = 1;
 
     ConnectionTable(BpfMaps maps, ServiceTable services, TargetTable targets) {

@@ -249,7 +249,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return connections;
     }
 
-    /** A count can briefly be negative, because the CPUs' counters are read one after another. */
+    /** Sums the per-CPU connection counts. A sum can be negative, because the CPUs are not read at the same instant. */
     private Map<Place, Connections> unclampedConnections() {
         Map<Place, Connections> counts = new HashMap<>();
         BpfMap map = maps.map(MapShape.CONNECTIONS);
@@ -260,7 +260,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return counts;
     }
 
-    /** The data path splits the traffic counts between two maps; see count_traffic() in bpf/flow/counts.h. */
+    /** Sums the traffic from the two BPF maps that count it; see count_traffic() in bpf/flow/counts.h. */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();

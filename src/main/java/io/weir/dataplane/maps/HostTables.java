@@ -123,8 +123,8 @@ public final class HostTables {
     }
 
     public synchronized void writeAddresses() {
-        // Read the list twice: a long netlink dump can skip an address if another one is removed during the dump, and
-        // listeners would then refuse connections to the skipped address.
+        // Read the addresses twice, because a netlink dump can skip one if the list changes meanwhile. Listeners would
+        // refuse connections to a skipped address.
         Set<IpAddress> listed = Stream.concat(OwnAddresses.all().stream(), OwnAddresses.all().stream())
                 .map(IpAddress::ofBytes)
                 .collect(Collectors.toSet());

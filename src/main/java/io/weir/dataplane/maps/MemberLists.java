@@ -13,10 +13,10 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** Dividing a Maglev table's size by this number gives the capacity of the table's target list. */
+    /** A Maglev table's target list has room for one entry per this many slots. */
     private static final int SLOTS_PER_ENTRY = 16;
 
-    /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */
+    /** A Maglev table needs this many slots to get a target list. The data path scans smaller tables directly. */
     private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */

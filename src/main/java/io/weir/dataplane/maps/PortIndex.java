@@ -19,10 +19,11 @@ public final class PortIndex {
 
     private PortIndex() {}
 
-    /** Does not open the inner map, because that would require {@code CAP_SYS_ADMIN}. */
+    /** Whether the port index exists. Reads only the map's id, because opening the map needs {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
-        return holder != null && holder.get(0).get(JAVA_INT, 0) != 0; // the inner map's id, which is never 0
+        // the value is the inner map's id; 0: no inner map
+        return holder != null && holder.get(0).get(JAVA_INT, 0) != 0;
     }
 
     public static void create(BpfObjects objects, Sizes sizes) {

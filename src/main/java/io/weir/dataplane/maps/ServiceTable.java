@@ -27,10 +27,12 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The maps {@code services} and {@code ranges}, which hold the listeners, and {@code routes} for source routes. */
+/** Accesses the BPF maps for listeners ({@code services}, {@code ranges}) and source routes ({@code routes}). */
 final class ServiceTable {
 
-    /** The bits that the proxy id and the address family occupy in a route's LPM key, before the client prefix. */
+    /**
+     * The number of bits before the client prefix in a route's LPM key. They hold the proxy id and the address family.
+     */
     private static final int SCOPE_BITS = 32;
 
     /** The number of bits before the port in the LPM key of a port range. */

@@ -56,8 +56,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the actual size of the flow table. If it does not match {@code sizes}, any existing flow limits
-     *     stay unchanged
+     * @param buckets the flow table's actual size. If this differs from the requested size, the existing flow limits
+     *     are kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
@@ -91,8 +91,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry until {@link #resumeExpiry}, but at most for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, the longest
-     * pause that the data path accepts. {@code now} is in jiffies.
+     * Pauses flow expiry until {@link #resumeExpiry}. The data path limits the pause to {@link
+     * NodeAbi#EXPIRY_PAUSE_SECONDS}. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;

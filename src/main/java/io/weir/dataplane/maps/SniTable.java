@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Notes that a proxy's SNI counters may now be unused. They are deleted when an SNI route next changes, so that
-     * many removed listeners need only one cleanup.
+     * Schedules the deletion of unused SNI counters for the next SNI route change. One cleanup can then cover many
+     * removed listeners.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

@@ -78,7 +78,7 @@ final class MapCopy {
     /** Copies all entries into a map that is not in use yet. Returns the number of entries that did not fit. */
     int copyAll() {
         if (isArrayOfWords(from) && isArrayOfWords(to) && values.isPlain(Long.BYTES)) {
-            // The Maglev tables have a million entries, which would take long to copy one by one.
+            // Copy the array in one piece through mmap. Copying a million Maglev entries one by one is slow.
             try (MappedArray source = from.map();
                     MappedArray destination = to.map()) {
                 int count = Math.min(source.entries(), destination.entries());

@@ -134,7 +134,7 @@ final class Migration {
         return from.info().id() == to.info().id();
     }
 
-    /** Returns the number of flows in these BPF maps, or 0 if the Weir version that made them did not count flows. */
+    /** Returns the number of flows in these BPF maps. Returns 0 for old maps that have no flow counter. */
     static long flows(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
         return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
@@ -151,7 +151,8 @@ final class Migration {
 
     /** Copies the flows to the new table. An existing copy is overwritten only if its state is outdated. */
     void copyFlows() {
-        // Skip ended flows, except those that an operator deleted: the new data path must keep rejecting their packets.
+        // Skip ended flows (state REPLACED). But copy flows deleted by an operator, whose packets must still be
+        // rejected.
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
@@ -208,10 +209,11 @@ final class Migration {
     }
 
     /**
-     * Closes the copies of flows that have expired in the old maps. Call {@link #complete} on all migrations first.
+     * Closes copied flows whose originals have expired from the old maps. Call {@link #complete} on all migrations
+     * first.
      *
-     * <p>A flow counts as expired if only the new table has it. This method does nothing if the new table carried
-     * traffic before the copy, because live flows could then look expired.
+     * <p>Does nothing if the new table carried traffic before the copy, because live flows could then lack an original
+     * too.
      *
      * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

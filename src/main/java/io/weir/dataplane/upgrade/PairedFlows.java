@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 final class PairedFlows implements EarlierFlows {
 
     /**
-     * If an established flow's client sent a packet within this many seconds, the flow's target-to-client entry is not
-     * read. This saves a map lookup.
+     * An established flow counts as busy if its client sent a packet within this many seconds. For a busy flow, the
+     * lookup of the reply entry is skipped to save time.
      */
     private static final long BUSY_SECONDS = 10;
 
@@ -135,7 +135,8 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    // A target-to-client entry ("value") stores the ACK number's low bytes in its "proxy" field.
+                    // Read the low bytes of the ACK number. The old format stores them in the reply entry's "proxy"
+                    // field.
                     replied ? number(value, "proxy") : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,

@@ -27,9 +27,8 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * Matches the layout of a flow record in Weir's second release, written as name:size for each field. The final byte
-     * is "scales" in builds with SNI routing, and zero padding in the others. All fields that an upgrade needs are at
-     * the same offsets as in the current layout.
+     * Matches the fields (name:size) of a flow record in Weir's second release. The last byte is either "scales" (with
+     * SNI routing) or zero padding. The fields needed for an upgrade have not moved since that release.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"

@@ -76,7 +76,11 @@ record StructCopy(List<Piece> pieces) {
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /** Copies the fields of {@code copies} consecutive structs. Other bytes of the destination stay unchanged. */
+    /**
+     * Copies the fields of each struct in an array. Other bytes of the destination stay unchanged.
+     *
+     * @param copies the number of structs
+     */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

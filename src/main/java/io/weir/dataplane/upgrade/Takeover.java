@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * A {@link Migration}'s second pass copies the flows created since its first pass. The cutoff time is moved back by
-     * this margin, because the BPF clock lags.
+     * The second pass of a {@link Migration} also copies flows created up to this long before the first pass, because
+     * the BPF clock lags.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -107,8 +107,8 @@ public final class Takeover implements AutoCloseable {
      * Replaces the attached BPF programs with the new ones, and copies the flows to new maps if necessary.
      *
      * @param own the pinned maps whose layouts match this build; may be empty
-     * @param adopted the names of those maps in {@code own} that the new programs use as they are, without a copy
-     * @param others the maps that another version or an interrupted upgrade has left, and that may hold flows
+     * @param adopted the names of the pinned maps that are reused without copying
+     * @param others leftover maps from another version or an interrupted upgrade; they may hold flows
      * @return the kernel's tick rate, which the new programs need for their timeouts
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
@@ -121,15 +121,15 @@ public final class Takeover implements AutoCloseable {
         if (isNew && !sources.isEmpty()) {
             requireCapacity(sources.getLast());
         } else if (!isNew && buckets() == sizes.buckets() && sizes.maxConnections() < settings.maxFlows()) {
-            requireCapacity(own); // the flow table is reused, but the connection limit was lowered
+            requireCapacity(own); // check that the existing flows fit within the lowered connection limit
         }
         Jiffies jiffies = clock(own.maps(), adopted);
         attachments.loadPrograms();
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program in order to create its maps. Continue even if the kernel refuses the program,
-            // because only SNI routes need it.
+            // refusal() loads the SNI program, which creates its maps. Ignore a load error, as only SNI routes need the
+            // program.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -169,7 +169,7 @@ public final class Takeover implements AutoCloseable {
         return jiffies;
     }
 
-    /** Fails before any change if there are more flows than the new connection limit allows. */
+    /** Throws if the flows exceed the new connection limit. Tries to evict timed-out flows first. */
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
         if (source.isOwnAbi() && Migration.flows(source) > limit) {
@@ -214,8 +214,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry in the old and new maps. The pause times out, so call this again before each long step. Old
-     * maps with a different ABI may not support the pause, so their flows keep expiring.
+     * Pauses flow expiry in the old and new maps for a limited time. Call this again before each long step. Skips old
+     * maps with a different ABI, because they may not support pausing.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -240,8 +240,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The expiry timer must run before HZ can be measured, but its timeouts depend on HZ. So start with timeouts
-        // for the highest possible HZ, which never expire a flow early.
+        // Measuring HZ requires a running expiry timer. Until HZ is known, assume its highest value, so that no flow
+        // expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());

@@ -87,7 +87,7 @@ public record CheckResults(
         return own.get(target) instanceof HealthStatus result && result.status() == status;
     }
 
-    /** Returns the failures that peers have reported and that this node must verify with an immediate check. */
+    /** Returns the peers' failure reports that this node must now verify with its own health check. */
     public Map<ProxyTarget, SharedFact.Health> awaitingCheck() {
         Map<ProxyTarget, SharedFact.Health> failures = new HashMap<>();
         reports.forEach((target, report) -> {

@@ -21,7 +21,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Returns all targets, including the former addresses of host names, because DNS may return those again. */
+    /** Returns all targets. Includes addresses that a host name used to resolve to, as they may come back. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(observed.endpoints(proxy), observed.formerEndpoints(proxy))

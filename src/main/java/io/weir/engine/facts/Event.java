@@ -88,12 +88,12 @@ public sealed interface Event {
     /** Enables or disables flow events and per-flow totals. */
     record EnableStatistics(boolean enabled) implements Command {}
 
-    /** An omitted limit stays unchanged. */
+    /** Sets the given rate limits, and leaves the others unchanged. */
     record LimitRates(RateLimits limits) implements Command {}
 
     record ClearRateLimits() implements Command {}
 
-    /** An empty {@code healthy} removes the override. */
+    /** Overrides a target's health status. An empty Optional removes the override. */
     record ForceHealth(String proxy, Endpoint target, Optional<Boolean> healthy) implements Command {}
 
     /**

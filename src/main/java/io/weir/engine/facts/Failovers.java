@@ -44,9 +44,10 @@ public final class Failovers {
     }
 
     /**
-     * Starts and ends the drains for {@code :failback false}. Returns {@code state} itself if nothing changes.
+     * Implements {@code :failback false} by draining the targets that a backup has replaced. Also ends these drains
+     * when needed. Returns the same state object if nothing changes.
      *
-     * @param planned the proxies with the weights that were computed for this state
+     * @param planned the proxies, with the weights computed for this state
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -69,8 +70,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // A drain applies to all of the proxy's groups. So end a target's drain only if no group has replaced the
-        // target with a backup.
+        // Undrain the targets that are needed again. Skip a target if another group still uses a backup in its place,
+        // because a drain covers all groups.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
@@ -102,8 +103,8 @@ public final class Failovers {
     }
 
     /**
-     * Whether the target's failure justifies a cluster-wide drain. If nodes share health results, a peer must confirm a
-     * failed check.
+     * Whether to drain a failed target on all nodes. If nodes share health results, a failed check counts only once a
+     * peer confirms it.
      */
     private boolean hasFailedForAll(ProxyTarget target) {
         boolean decidesAlone = state.drainingPeers().isEmpty()

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // If the target's checks have stopped (null), remove its status unless it is UNKNOWN. An UNKNOWN target may
-            // just have been re-added, and must keep waiting for its first check.
+            // A null result means that checks have stopped, so forget the target's status. But keep the status UNKNOWN:
+            // the target may just have been re-added, and must wait for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -110,8 +110,9 @@ final class HealthFold {
     }
 
     /**
-     * A newly discovered target waits for its first health check, and then begins slow start. A target that is listed
-     * again after a removal counts as new, because another server may now have its address.
+     * Applies new target lists from service discovery. Each new target waits for its first health check, and then
+     * begins slow start. A removed target that reappears counts as new, because another server may now have its
+     * address.
      */
     static State discovered(State state, Map<String, Listing> sources, long now) {
         State next = state.with(state.observed().withSources(sources));

@@ -62,7 +62,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            // Skip a peer's drain if this node saved it but never applied it.
+            // Restore a peer's drain only if this node had applied it before the restart.
             if (conditions.isDrained(target)) {
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }

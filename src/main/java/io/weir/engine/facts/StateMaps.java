@@ -28,7 +28,7 @@ public final class StateMaps {
         return keys(conditions.health(), health -> health.status() == HealthTrack.Status.UNHEALTHY);
     }
 
-    /** Returns the same map instance if no entry is removed. */
+    /** Filters a map by key. Returns the same instance if all entries are kept. */
     static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
         if (map.keySet().stream().allMatch(kept)) {
             return map;

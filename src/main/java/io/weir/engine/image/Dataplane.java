@@ -17,7 +17,7 @@ public interface Dataplane extends AutoCloseable {
      */
     Image read();
 
-    /** Writes are idempotent. After a failure, the engine reads the maps back. */
+    /** Applies one idempotent write to the data path. If it fails, the engine rereads the maps. */
     void apply(Write write);
 
     /** Removes map entries that have become unused. Called after all writes of a change. */
@@ -35,7 +35,7 @@ public interface Dataplane extends AutoCloseable {
     /** The actual attach mode of each interface, by name. */
     Map<String, Attachment> attachments();
 
-    /** {@code mode} is never {@code AUTO}. {@code why} is one sentence that explains the mode to the operator. */
+    /** An interface's actual attach mode (never {@code AUTO}), with a one-sentence explanation for the operator. */
     record Attachment(Settings.XdpMode mode, String why) {}
 
     /** Invalidates the cached next hops, after links, addresses, routes or neighbours have changed. */

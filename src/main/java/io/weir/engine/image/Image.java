@@ -168,20 +168,20 @@ public record Image(
 
     public record Route(int group, boolean persistent) {}
 
-    /** An attachment to an interface. {@code mode} is the desired mode, or the actual one if read from the kernel. */
+    /** The data path's attachment to an interface, either as desired or as read from the kernel. */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
     /**
      * The global settings of the data path.
      *
-     * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
-     * @param hashKey the secret key of the hash that chooses a target
+     * @param ranges one bit per block of 1,024 ports; set if a listener's port range overlaps the block
+     * @param hashKey the secret hash key for target selection
      * @param onlyDsr whether all proxies use direct server return. If so, the flow table reserves no room for NAT
      *     connections
-     * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
-     * @param maxConnections the connection limits of targets, by index
-     * @param retiring the interfaces that have lost their listeners, but stay attached for their open connections. The
-     *     key is the interface index. The value has the ids of the existing proxies that once listened there
+     * @param guarded the interfaces that drop packets addressed directly to a target
+     * @param maxConnections maps a target's index to its connection limit
+     * @param retiring the interfaces that stay attached only for open connections. Maps each interface index to the ids
+     *     of the proxies that used to listen there, except deleted proxies
      */
     public record Parameters(
             Settings.Timeouts timeouts,

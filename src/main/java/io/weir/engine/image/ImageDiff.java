@@ -134,7 +134,7 @@ public final class ImageDiff {
 
     /** Ranks routes as the data path tries them: exact names, wildcard names, then prefixes from long to short. */
     private static int rank(Image.Match match) {
-        if (match instanceof Image.RouteKey key) { // a pattern switch is too slow for sorting many routes
+        if (match instanceof Image.RouteKey key) { // faster than a pattern switch when sorting many routes
             return 2 + LONGEST_PREFIX - key.source().prefixLength();
         }
         return ((Image.SniKey) match).name().startsWith("*") ? 1 : 0;

@@ -43,7 +43,7 @@ final class Downtimes {
         return new Downtime(period.isDown(), period.totalMs(now), Optional.of(now - period.changedAt()));
     }
 
-    /** Updates the downtimes after a state change. Changes are detected by identity, which is cheap. */
+    /** Updates the targets' downtimes after a state change. Compares the states' maps by reference, for speed. */
     void update(State before, State after) {
         Conditions earlier = before.conditions();
         Conditions conditions = after.conditions();
@@ -54,8 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget removed targets. The search is slow, so it runs only if a target in "periods" has no health result, as
-        // happens after a removal.
+        // Delete the downtime records of removed targets. Finding them is slow, so check first whether any recorded
+        // target lacks a health result. A removed target always lacks one.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

@@ -86,8 +86,8 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Waits for a snapshot that is newer than the given generation, and returns the latest snapshot. If the timeout
-     * expires or the engine is closed, the result can still have the given generation.
+     * Waits for a snapshot newer than the given generation. Returns the latest snapshot, even if the wait times out or
+     * the engine is closed.
      */
     public Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
         return publisher.awaitAfter(generation, timeout);
@@ -97,7 +97,7 @@ public final class Engine implements AutoCloseable {
         return closed;
     }
 
-    /** Returns the time in milliseconds, on the clock that all times in snapshots refer to. */
+    /** Returns the engine's time in milliseconds. Snapshots use the same clock. */
     public long now() {
         return clock.getAsLong();
     }

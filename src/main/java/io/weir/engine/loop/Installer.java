@@ -50,8 +50,8 @@ final class Installer {
     }
 
     /**
-     * Refuses a change that enables SNI routing for a proxy if the kernel cannot load the SNI programs. That proxy
-     * would stop accepting connections. The initial configuration is exempt, so that the other proxies can start.
+     * Refuses to enable SNI routing if the kernel cannot load the SNI programs, because the proxy would stop accepting
+     * connections. The check is skipped at startup, so that the other proxies can run.
      */
     void requireServable(State before, State after) {
         Set<String> gaining = withSniRoutes(after);
@@ -77,7 +77,7 @@ final class Installer {
     }
 
     /**
-     * @return the error of each attach or detach that failed for the first time, by interface name
+     * @return the new attach and detach errors, keyed by interface name. Repeated failures are omitted
      * @throws DataplaneException if any other write fails
      */
     Map<String, String> install(Image image, long now) {
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // Skip the detach if an attach or detach has just failed, because the change may be rolled back.
+                // If any interface has just failed, keep this one attached, because the change may be rolled back.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

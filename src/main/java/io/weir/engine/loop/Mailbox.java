@@ -30,7 +30,7 @@ final class Mailbox {
         }
     }
 
-    /** The result of merging {@code count} consecutive facts into one. */
+    /** Consecutive events that were merged into one. {@code count} is the number of original events. */
     private record Merged(Fact fact, long count) {
         Merged after(Merged earlier) {
             return new Merged(fact.after(earlier.fact), count + earlier.count);
@@ -56,8 +56,8 @@ final class Mailbox {
     }
 
     /**
-     * Queues a fact. Queued entries are merged only if they hold equally many facts, as in a merge sort. Merging every
-     * fact into one growing entry would take quadratic time, because each merge copies its inputs.
+     * Queues an event, and merges it with queued events of the same type. As in a merge sort, only batches of equal
+     * size are merged. One growing batch would take quadratic time, because each merge copies its inputs.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());

@@ -26,7 +26,7 @@ public interface Outbox {
 
     void decided(List<Decision> decisions);
 
-    /** An empty value removes a target's health override. */
+    /** Sends health overrides to the peers. An empty value removes a target's override. */
     void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
 
     /** For each drained target, sends the number of this node's remaining connections. */

@@ -88,14 +88,14 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Do not report an open circuit to peers if a missing route or failed health checks caused it. A missing
-            // route affects only this host. Failed checks are reported separately, so that peers can verify them.
+            // Two causes of an open circuit are not sent to peers. One is a missing route, which affects only this
+            // host. The other is failed health checks, which are sent separately so that peers can verify them.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         } else if (after.circuit(target) instanceof Circuit.Closed && !(earlier instanceof Circuit.Closed)) {
-            // Do not tell peers if the circuit closed only because this node removed the target or disabled the
+            // Tell peers that the circuit has closed, unless the cause is local: a removed target or a disabled
             // breaker.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
                 decisions.add(new Decision.Closed(target));

@@ -37,7 +37,7 @@ final class PeriodicCounts {
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
-    /** Each target's counters as they were last read for the circuit breakers, by target index. */
+    /** Maps each target's index to the previous reading of its circuit breaker counters. */
     private Map<Integer, Reading> previous = Map.of();
 
     PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows, Consumer<String> errors) {
@@ -55,7 +55,7 @@ final class PeriodicCounts {
         if (wantsCircuits(state)) {
             next = circuitsAt;
         } else {
-            previous = Map.of(); // so that a circuit breaker that is enabled later does not count old errors
+            previous = Map.of(); // discard old counts, in case a circuit breaker is enabled later
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
@@ -101,7 +101,7 @@ final class PeriodicCounts {
         };
     }
 
-    /** Returns 0 if the counters cannot be read, so that a drain that a peer has requested still starts. */
+    /** Counts a target's connections. Returns 0 on a read error, so that a peer's drain request still takes effect. */
     private long connectionsOrZero(ProxyTarget target, Ids ids) {
         try {
             return connections(Optional.of(target.proxy()), target.endpoint(), ids)
@@ -124,8 +124,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts each target's connections that have an obsolete proxy id. An id becomes obsolete when the proxy's listener
-     * changes. The proxy of such a connection is unknown, so every drain of the target must wait for the connection.
+     * Counts, for each target, the connections whose proxy is unknown. Every drain of the target must wait for them.
+     * They arise when a listener changes, because its proxy then gets a new id.
      */
     private Map<Integer, Long> countsOfFormerProxies(Ids ids) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
@@ -157,7 +157,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns the growth of the counters. They can also shrink, if a new target reuses a removed target's index. */
+    /** Returns the counters' increase. Returns NONE if they were reset because a new target reused the index. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;

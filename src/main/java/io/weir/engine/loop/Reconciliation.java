@@ -86,7 +86,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // the commands may depend on facts that have just arrived
+            if (!late.isEmpty()) { // apply newly queued events first, as the commands may depend on them
                 sendToPeers();
                 fold(late, now);
             }
@@ -112,8 +112,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state, starting with those from peers. Change tracking ({@code peerUpdates}) restarts after
-     * the peers' events, so that only local changes are sent to peers.
+     * Applies the peers' events to the state, and then the local events. Change tracking is reset in between, so that
+     * only local changes are sent to peers.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -217,7 +217,7 @@ final class Reconciliation {
                 rollBack(before, now);
             }
             publish();
-            // This has no effect on commands that accept() has already refused: a future completes only once.
+            // Fail all pending commands. A command that was already refused keeps its first error.
             commands.forEach(command -> command.fail(refused));
         } catch (RuntimeException broken) {
             if (mustRollBack) {
@@ -303,8 +303,8 @@ final class Reconciliation {
     }
 
     /**
-     * Returns the attach or detach error that should fail the commands. Ignores interfaces that only receive the
-     * targets' replies, because Weir can translate those replies at egress instead.
+     * Combines the attach and detach errors into one exception for the pending commands. Ignores errors on reply-only
+     * interfaces, because Weir can translate replies at egress instead.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -51,7 +51,9 @@ final class RouteChanges {
         });
     }
 
-    /** A route is unchanged if the same object is in both lists. Comparing by identity avoids hashing every route. */
+    /**
+     * Records the differences between two route lists. Routes are first matched by identity, to avoid hashing them all.
+     */
     private <R> void compare(List<R> before, List<R> after, BiFunction<R, Action, RouteChange> describe) {
         int[] positions = Alignment.of(before, after);
         Map<String, RouteChange> removals = new LinkedHashMap<>();

@@ -77,7 +77,7 @@ final class SnapshotPublisher {
         refusals++;
     }
 
-    /** Does not wake the threads that wait for a snapshot. Call {@link #wake} for that. */
+    /** Publishes a new snapshot. Call {@link #wake} afterwards to wake the waiting threads. */
     void publish(State state, Optional<ImagePlan> plan, Installer installer) {
         Snapshot before = latest;
         downtimes.update(latestState, state);
@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. Health notices for such a target must be suppressed, because
-     * peers stop checking it and then report it as healthy.
+     * Whether service discovery has removed the target. Peers stop checking a removed target and report it as healthy,
+     * so its health notices would be misleading.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

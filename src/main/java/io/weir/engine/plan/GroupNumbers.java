@@ -41,9 +41,9 @@ final class GroupNumbers {
     private final Map<Integer, Set<@Nullable GroupKind>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the group numbers that the BPF maps still contain; they cannot be reused yet
-     * @param isRecovered whether {@code before} was read from the maps after a restart. If so, all groups that no
-     *     listener or route uses are freed
+     * @param inMaps the group numbers that are still in the BPF maps; they cannot be reused yet
+     * @param isRecovered whether the existing groups were read from the maps after a restart. If so, unused groups are
+     *     freed
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -79,7 +79,11 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route has left group {@code number}. {@code to} is its new group, if any. */
+    /**
+     * Records that a listener or route has left a group.
+     *
+     * @param to the new group; null if there is none
+     */
     void switches(int number, @Nullable GroupKind to) {
         if (pool.uses(number) == 0) {
             switches.computeIfAbsent(number, _ -> new HashSet<>()).add(to);

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The computed weights and tables of one target group. This object is cached until the group, its listener or the state
- * of its targets changes. Instances are compared by identity.
+ * The computed weights and tables of one target group. They are cached until the group, its listener or a target's
+ * state changes. Instances are compared by identity.
  *
  * @param persistent whether the target is chosen by the client's address alone
- * @param served whether a listener or route uses the group. An unused group has no Maglev tables in {@code kind}
+ * @param served whether a listener or route uses the group. An unused group has no Maglev tables
  */
 record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
 

@@ -180,9 +180,10 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether a target that gets no new clients keeps its UDP flows and persistence entries. If the proxy has a
-     * persistence table, this is true even after a drain has finished. FTP needs that, because data connections must
-     * reach the same server as the control connection.
+     * Whether an out-of-service target keeps its UDP flows and persistence entries.
+     *
+     * <p>With a persistence table, even a fully drained target keeps them, so that FTP data connections reach the same
+     * server as their control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -231,7 +232,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         return endpoint.zone().isEmpty() || state.hasLink(endpoint.zone().get());
     }
 
-    /** An endpoint that is listed twice gets the sum of its weights. */
+    /** Collects the endpoints and weights for one table. The weights of duplicate endpoints are added up. */
     private static TableDemand demand(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();

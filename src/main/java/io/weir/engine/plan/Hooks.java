@@ -77,14 +77,14 @@ public record Hooks(Set<String> replies) {
     }
 
     /**
-     * Returns the interfaces that Weir must attach to in order to see the targets' replies.
+     * Returns the interfaces on which Weir must receive the targets' replies.
      *
-     * <p>A target on this host normally replies to the client's address, and Weir sees the replies as they leave the
-     * host. Two kinds of flows get their replies at a local address instead, and so need the loopback interface: flows
-     * translated between IPv4 and IPv6, and source NAT flows taken over from a peer.
+     * <p>A target on this host needs the loopback interface only if it replies to a local address. That happens with
+     * IPv4/IPv6 translation, and with source NAT flows taken over from a peer. Weir sees all other replies as they
+     * leave the host.
      *
      * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
-     * interface. Translated connections that are still open to a target on this host then hang.
+     * interface. Translated connections to local targets then hang.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
@@ -92,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target at 127.0.0.1 or ::1 needs Weir on the loopback interface only for IPv4/IPv6 translation. Failover
-        // does not need it, because peers have no flows to such a target.
+        // For a target at 127.0.0.1 or ::1, attach to loopback only if a proxy translates between IPv4 and IPv6.
+        // Failover is irrelevant here, because peers have no flows to such a target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -76,7 +76,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Remove only the listeners that are gone, so that unchanged entries stay shared with the previous image.
+        // Find the deleted listeners. Removing only those lets the old and new maps share their unchanged entries.
         Set<ServiceKey> gone = new HashSet<>();
         parts.removed.proxies().forEach(part -> gone.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

@@ -68,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus the indices of all unconfigured targets. Flows taken over from a peer can go to such
-     * targets, and may still need a removed listener's port.
+     * Adds the targets that are in the data path but not in the configuration. After a failover, flows to those targets
+     * may still use the port of a removed listener.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -115,8 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags become
-     * one range, but only where the bit mask from {@link #ranges} shows that a range exists.
+     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags are
+     * merged into one range, if {@link #ranges} marked their block of 1,024 ports as containing a range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

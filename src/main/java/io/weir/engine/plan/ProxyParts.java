@@ -59,7 +59,10 @@ final class ProxyParts {
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /** Visits every reference to a target group: one per proxy (its default group), and one per route map key. */
+        /**
+         * Calls the visitor for each use of a target group. Each proxy uses its default group once, and each route uses
+         * its group once per BPF map entry.
+         */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
@@ -135,8 +138,8 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // Avoid copying thousands of routes: reuse the old status list, or create a view. A reused list also speeds
-            // up snapshot comparisons.
+            // If the routes are unchanged, reuse their status list, which makes snapshots faster to compare. Otherwise
+            // use a view, to avoid copying thousands of routes.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);
@@ -152,7 +155,9 @@ final class ProxyParts {
             return other.proxy().sourceRoutes() == proxy.sourceRoutes();
         }
 
-        /** Returns the old list instance if no route has changed, so that later comparisons can skip it. */
+        /**
+         * Computes the source routes. If none has changed, returns the old list instance, which is cheap to compare.
+         */
         private List<RoutePart<RouteStatus>> sourceRoutes(boolean hasHosts) {
             boolean sameKeys = before != null
                     && !hasHosts

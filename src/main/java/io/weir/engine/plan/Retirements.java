@@ -36,8 +36,8 @@ public record Retirements(
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * Recovers the attached interfaces that have no listeners, after a restart. The BPF maps do not store when the
-     * listeners were removed, so {@code now} is assumed. This can only delay a detach.
+     * After a restart, restores the list of interfaces that are waiting to be detached. The BPF maps do not store when
+     * the wait began, so it starts again at {@code now}.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -114,9 +114,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that have no listeners left. They keep their old XDP mode, so that an
-     * unused interface's driver cannot make a reload fail. They do switch to {@code AUTO} or {@code TC}, which every
-     * driver supports.
+     * Returns the attachments of interfaces that have no listeners left. They adopt a new XDP mode only if it is {@code
+     * AUTO} or {@code TC}. A driver could refuse other modes, and an unused interface must not make a reload fail.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

@@ -33,8 +33,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Releases the freed keys whose reuse delay is over, and returns the others. A key's delay starts when the BPF maps
-     * no longer contain the key.
+     * Releases the keys whose reuse delay has passed, and returns those that must still wait. The delay starts when a
+     * key is removed from the BPF maps.
      */
     static <K> Map<K, Long> expire(Map<K, Long> freed, Set<K> inMaps, long now, Consumer<K> release) {
         Map<K, Long> waiting = new HashMap<>();
@@ -51,8 +51,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets to check for open flows. A target is listed once the reuse delay has passed
-     * since the target or its listener was removed.
+     * Returns the indices of the targets whose reuse delay has expired, to check them for open flows. The delay starts
+     * when the target or its listener is removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

@@ -4,10 +4,9 @@ import io.weir.engine.image.Image.Match;
 import java.util.List;
 
 /**
- * The computed map entries of a source route or an SNI route, with the route's status for snapshots.
+ * The computed map entries and status of a source route or SNI route.
  *
- * @param keys the route's keys in the BPF map; empty if the proxy has no listener. If two routes have the same key, the
- *     key belongs only to the earlier route
+ * @param keys the route's BPF map keys, except those taken by an earlier route. Empty if the proxy has no listener
  */
 record RoutePart<S>(GroupPart group, List<Match> keys, S status) {
 

@@ -36,12 +36,13 @@ final class TableNumbers {
     private final TargetNumbers indices;
     private final long now;
 
-    /** The tables that may have become used or unused. */
+    /** The Maglev tables whose reference count may have changed to or from zero. */
     final Set<Slice> touched = new HashSet<>();
 
     /**
-     * @param inMaps the Maglev tables now in the BPF maps, including any that {@code before} does not list
-     * @param isRecovered whether {@code before} was read from the maps after a restart. Unclaimed tables are then freed
+     * @param inMaps the Maglev tables that are now in the BPF maps, even if they are missing from {@code before}
+     * @param isRecovered true if {@code before} was read from the maps after a restart; tables that are no longer
+     *     needed are then freed
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;

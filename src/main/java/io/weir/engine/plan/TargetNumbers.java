@@ -15,7 +15,7 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /** The number of indices reserved for configured targets. The targets of replicated flows cannot take them. */
+    /** The number of indices reserved for configured targets, as opposed to targets known only from peers' flows. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -59,8 +59,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. {@code
-     * release} only drops the reference; the index stays allocated until the target's flows have ended.
+     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. The
+     * reference is released at once, but an index is freed only after the target's flows have ended.
      */
     void retain(Endpoint endpoint) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

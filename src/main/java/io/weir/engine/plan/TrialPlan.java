@@ -29,7 +29,7 @@ public final class TrialPlan {
 
     private TrialPlan() {}
 
-    /** Describes what does not fit into the maps, ignoring targets with host names. Empty if everything fits. */
+    /** Describes what does not fit into the BPF maps; empty if all fits. Targets with host names are not counted. */
     public static Optional<String> shortage(Desired desired) {
         return shortage(desired, Map.of());
     }

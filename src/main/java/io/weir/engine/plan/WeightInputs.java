@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the target is chosen by hashing only the client's address. Proxies with a persistence table hash this way
-     * too, so that a new client's parallel connections reach the same target.
+     * Whether target selection hashes only the client's address. A persistence table also needs this, so that parallel
+     * connections reach the same target before the client has an entry.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

@@ -16,12 +16,12 @@ import java.util.Optional;
  */
 public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
 
-    /** @param group the id of the persistence group. All proxies in one group share their entries */
+    /** @param group the id of a group of proxies that share their session persistence entries */
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for the same client, and keeps the newer entry's server. The result gets the later expiry time
-     * in two cases: both entries have the same server address, or an operator has cleared the newer entry.
+     * Merges two entries for the same client. The newer entry wins. It gets the later of the two expiry times if both
+     * entries have the same server address, or if an operator has cleared it.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

@@ -22,7 +22,7 @@ public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** Each update also resends changes from this long before the last update, because timestamps are coarse. */
+    /** Consecutive updates overlap by this much, so that coarse timestamps cannot cause a missed change. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;

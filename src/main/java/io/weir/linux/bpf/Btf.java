@@ -59,8 +59,11 @@ public final class Btf {
     public record Field(String name, int offset, int size, int count, boolean bigEndian, Optional<String> struct) {}
 
     /**
-     * A BPF map, as declared in the object file. {@code type} is a BPF_MAP_TYPE_* constant. {@code key} and {@code
-     * value} are struct names, and empty for other types. Sizes are in bytes, and 0 if there is no key or value.
+     * A BPF map, as declared in the object file. Sizes are in bytes, and 0 if the map has no key or value.
+     *
+     * @param type a BPF_MAP_TYPE_* constant
+     * @param key the key's struct name; empty if the key is not a struct
+     * @param value the value's struct name; empty if the value is not a struct
      */
     public record MapDeclaration(
             String name,

@@ -56,7 +56,10 @@ public final class KernelProbes {
         return hasAtomic(COMPARE_AND_EXCHANGE);
     }
 
-    /** Whether the JIT compiles an atomic operation. A kernel may accept a program and then interpret it instead. */
+    /**
+     * Whether the JIT supports this atomic operation. A successful load is no proof, as the kernel may fall back to its
+     * interpreter.
+     */
     boolean hasAtomic(int operation) {
         long clearStackSlot = instruction(0x7a, FRAME_POINTER, -8, 0);
         long atomicOnStackSlot = instruction(0xdb, FRAME_POINTER, -8, operation);

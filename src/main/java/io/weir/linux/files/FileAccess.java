@@ -36,7 +36,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** Returns the directory closest to the root in which other users can replace files or subdirectories. */
+    /** Returns the topmost directory whose entries other users can replace. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

@@ -90,7 +90,10 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Overrides the umask for a new path under /run/weir, so that other users' scripts can read the path. */
+    /**
+     * Sets a new file's permissions regardless of the umask, so that other users can read it. Applies only under
+     * /run/weir.
+     */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -133,8 +136,10 @@ public final class OwnFiles {
     }
 
     /**
-     * Atomically replaces a file by writing the temporary file {@code unfinished} and renaming it. The caller chooses a
-     * temporary path on the same file system, outside any directory that other processes list.
+     * Atomically replaces a file by writing a temporary file and renaming it.
+     *
+     * @param unfinished the temporary file. It must be on the same file system, in a directory that no other process
+     *     scans
      */
     public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
             throws IOException {

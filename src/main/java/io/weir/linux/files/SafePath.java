@@ -90,8 +90,8 @@ public final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // A regular file may have any owner, because logrotate can change the owner. This is safe only if untrusted
-        // users cannot write to the file's directory.
+        // Skip the owner check for a regular file, because logrotate may change its owner. But always check if
+        // untrusted users can write to the directory (isShared).
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

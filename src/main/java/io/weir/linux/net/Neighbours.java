@@ -98,7 +98,7 @@ public final class Neighbours implements AutoCloseable {
                         : OptionalInt.empty());
     }
 
-    /** Starts address resolution, as sending a packet would. Clears an entry's permanent, managed or learned status. */
+    /** Starts ARP or NDP resolution. Also clears the neighbour entry's permanent, managed and learned flags. */
     public void use(int interfaceIndex, byte[] address) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, entry(interfaceIndex, address, 0, NTF_USE, 0));
     }

@@ -60,7 +60,11 @@ public final class NetlinkSocket implements AutoCloseable {
         }
     }
 
-    /** Sends a dump request, and returns the reply. {@code what} names the objects in errors, as in "interfaces". */
+    /**
+     * Sends a dump request, and returns the reply.
+     *
+     * @param what a description for error messages, such as "interfaces"
+     */
     public List<NetlinkMessage> list(String what, int type, byte[] body) {
         List<NetlinkMessage> all = new ArrayList<>();
         forEach(what, type, body, all::add);

@@ -9,14 +9,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The BGP routes for the targets' replies in full NAT. Each node announces a host route for each of its NAT source
- * addresses, so replies reach the node that opened the connection. Each node also announces the networks that contain
- * all nodes' source addresses. If a node fails, its replies thus reach a peer, which has a replica of the connection.
+ * The BGP routes that bring the targets' replies back in full NAT. Each node announces host routes for its own NAT
+ * source addresses. It also announces the enclosing networks, so that it can receive the replies for a failed peer.
  *
- * <p>Limitation: if a target runs on a node, its connections with a PROXY header can stall while a peer is down. The
- * router may send the target's replies back to the same node, where they arrive on an unexpected interface and look
- * forged. The node forwards them without updating the TCP state, so it misses the target's FIN. PROXY header handling
- * depends on that state.
+ * <p>Limitation: while a peer is down, PROXY protocol connections can stall if their target runs on a node. The router
+ * may send the target's replies back to that node. They look forged there, because they arrive on an unexpected
+ * interface. The node therefore does not track their TCP state, which PROXY header handling needs.
  */
 public final class SourcePrefixes {
 

@@ -46,7 +46,7 @@ public final class ConnectionResets {
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that were used as a last resort in the previous scan, because no target was healthy. */
+    /** The unhealthy targets that still got traffic at the last scan, because no target was healthy. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset a target's connections when it first fails, and again if this node takes over more from a peer.
-        // Postpone the second reset while the target serves as a last resort because no target is healthy.
+        // Select the failed targets whose connections must be reset. A newly failed target is always selected. It is
+        // selected again if it gains connections, for example from a peer, but not while it serves as a last resort.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

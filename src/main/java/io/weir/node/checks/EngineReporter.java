@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report the failure again if the engine's "local fault" flag (no route or link to the target) is outdated.
-        // That happens after a restart, or when the cause of the failure changes.
+        // Report the failure again if the engine has the wrong kind of cause: local (no route or link) versus remote.
+        // That happens after a restart, or when the cause changes.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {
@@ -74,7 +74,7 @@ final class EngineReporter implements HealthProber.Sink {
         }
     }
 
-    /** Forgets all targets not in {@code known}. Otherwise targets that service discovery removed would pile up. */
+    /** Keeps only the given targets, so that entries for removed targets do not pile up. */
     void keep(Set<ProxyTarget> known) {
         latencies.keep(known);
         lastFailures.keySet().retainAll(known);

@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** Once {@link #down} exceeds this size, targets that service discovery no longer lists are removed from it. */
+    /** When the set of unhealthy targets exceeds this size, it is purged of targets that no longer exist. */
     private static final int CLEANUP_SIZE = 1_024;
 
     private final Engine engine;

@@ -101,7 +101,9 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Sets the host names to track. Target names are resolved periodically; source route names are only cached. */
+    /**
+     * Sets the host names to track. Names of targets are resolved periodically; names in source routes are only cached.
+     */
     void update(List<ProxyStatus> proxies, Settings settings) {
         Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
         Map<String, Duration> hosts = refreshIntervals(desired);

@@ -94,7 +94,8 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Skip the checks that are assigned to peers, but only for healthy targets that no peer reports as failed.
+        // Peers check some targets for this node. Skip those targets, unless they are not healthy or a peer reports a
+        // failure.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
@@ -220,7 +221,7 @@ final class TargetChecks implements AutoCloseable {
         changed.accept(enabledChecks(configured));
     }
 
-    /** Checks a target now. If peers normally check this target, the result does not change the target's health. */
+    /** Checks a target now. The result updates the target's health only if this node normally checks the target. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target)
                 .or(() -> Optional.ofNullable(configured.get(target))

@@ -55,8 +55,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
     /**
-     * The discovered targets at startup. Readiness does not wait for health checks of targets that are discovered
-     * later, because a steady stream of new targets could delay it forever.
+     * The targets discovered at startup. Readiness waits for their health checks but ignores later targets, which could
+     * keep arriving forever.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
@@ -143,8 +143,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     /**
-     * Sets the targets that peers check instead of this node. The targets keep their health status. If a later call
-     * omits one of these targets, this node checks that target immediately.
+     * Leaves the health checks of these targets to peers. The targets keep their status. When a target is later removed
+     * from this map, this node checks it immediately.
      */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
@@ -214,7 +214,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Retries an empty query after an update, because the background task may not have seen a new target yet. */
+    /**
+     * Runs the query. If it finds nothing, updates the targets and retries, because a new target may not be known yet.
+     */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

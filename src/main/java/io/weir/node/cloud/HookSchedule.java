@@ -59,7 +59,9 @@ final class HookSchedule {
         return Optional.of(next).filter(_ -> now >= dueAt);
     }
 
-    /** Returns the hook's current error. A nonzero exit of {@code status} is normal until {@code take} has run. */
+    /**
+     * Returns the hook's current error. A failed {@code status} command is an error only after a {@code take} command.
+     */
     Optional<String> failure() {
         return failure;
     }
@@ -68,7 +70,7 @@ final class HookSchedule {
         return next == Call.STATUS && takes > 0;
     }
 
-    /** Records the result of the call that was due. {@code error} is empty if the hook exited with 0. */
+    /** Records the result of a hook call, and schedules the next call. {@code error} is empty for exit code 0. */
     void ended(Optional<String> error, long now) {
         if (next == Call.TAKE) {
             takes++;

@@ -68,8 +68,8 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // keepalived may have been killed while Weir was stopped. So trust a role that an earlier Weir process saved
-        // only if keepalived is running now.
+        // Trust a VRRP role from before Weir's start only if keepalived is running now. It may have been killed in the
+        // meantime.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

@@ -34,11 +34,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Watches the SRV records and files that list a node's targets. Each such source is identified by its {@link
- * TargetSource#text}. No thread starts before the first source is added. Files are read on separate threads and without
- * a lock, so that a blocked file system delays neither the other sources nor a reload.
+ * Watches the sources of a node's targets: SRV records and files. A source is identified by its {@link
+ * TargetSource#text}. Threads start when the first source is added.
  *
- * <p>If a configuration rollback adds an unreadable source back, that source may have no targets until a read succeeds.
+ * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
+ *
+ * <p>A rollback may restore a source that is now unreadable. That source may have no targets until a read succeeds.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -51,7 +52,7 @@ public final class Discovery implements AutoCloseable {
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /** How long an unused SRV name or target file stays watched, because a pending configuration may need it. */
+    /** An unused SRV name or target file is still watched for this long, in case a pending configuration needs it. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
     private static final BinaryOperator<Duration> SHORTER = BinaryOperator.minBy(Duration::compareTo);
@@ -104,7 +105,9 @@ public final class Discovery implements AutoCloseable {
                 Thread.ofPlatform().name("weir-target-file").daemon().factory());
     }
 
-    /** Sets the configured SRV names and target files, without blocking. New ones are watched after {@link #load}. */
+    /**
+     * Records the configured SRV names and target files, without blocking. Call {@link #load} to start watching them.
+     */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()
@@ -115,7 +118,7 @@ public final class Discovery implements AutoCloseable {
                 sources, sources.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
     }
 
-    /** Like {@link #load}, but an unreadable source gets the targets that were saved before the restart. */
+    /** Loads the discovery sources at startup. If a source is unreadable, uses its saved target list. */
     public Map<String, String> start(Desired desired) {
         configure(desired);
         Set<String> sources = configured.sources().keySet();
@@ -127,11 +130,10 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Reads the sources that are not in use yet, and waits for the host names in them to resolve. Then reports the
-     * target lists to the engine.
+     * Loads new target files and SRV names, resolves the hosts that they list, and reports the targets to the engine.
      *
-     * @param hostsAndSources target files, SRV names and plain host names. The plain host names are skipped
-     * @return the sources that still have no list, each with the reason
+     * @param hostsAndSources the files and SRV names; any plain host names among them are ignored
+     * @return an error message for each file or SRV name that could not be loaded
      */
     public Map<String, String> load(Collection<String> hostsAndSources) {
         return load(hostsAndSources, Map.of());
@@ -178,7 +180,7 @@ public final class Discovery implements AutoCloseable {
                 .join();
     }
 
-    /** Watches the given SRV names and target files. Returns the new ones, after starting to read them. */
+    /** Starts watching the given SRV names and target files. Returns those that were not already in use. */
     private synchronized List<WatchedSource> watch(List<TargetSource> sources, Map<String, Listing> restored) {
         if (!isStarted && !isClosed) {
             isStarted = true;
@@ -265,7 +267,7 @@ public final class Discovery implements AutoCloseable {
         }
     }
 
-    /** Never blocks. */
+    /** Returns the current problems of the configured discovery sources. Never blocks. */
     public List<Outage> outages() {
         return problems.entrySet().stream()
                 .filter(problem -> configured.sources().containsKey(problem.getKey()))

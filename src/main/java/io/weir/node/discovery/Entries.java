@@ -52,8 +52,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // Use the addresses from the SRV answer only if they cover every address family that the host had
-                // before. Otherwise the answer may be incomplete, so leave the list empty to force a lookup.
+                // An SRV answer may omit some of a host's addresses. If the host seems to have lost an address family
+                // (IPv4 or IPv6), use an empty list to force a separate DNS lookup.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

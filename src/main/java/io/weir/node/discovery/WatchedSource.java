@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
 final class WatchedSource {
 
     /**
-     * How long Weir remembers a target that service discovery no longer lists. A drained target that returns within
-     * this time stays drained, unless Weir has restarted.
+     * How long Weir remembers a target after it disappears from service discovery. If a drained target returns in this
+     * time, it stays drained. A restart of Weir forgets these targets.
      */
     static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
 
@@ -84,7 +84,7 @@ final class WatchedSource {
 
         record Failed(String message) implements Reading {}
 
-        /** The file has not changed, or its writer may not have finished. */
+        /** The file was skipped, because it is unchanged or may be half written. */
         record Skipped() implements Reading {}
     }
 
@@ -148,7 +148,7 @@ final class WatchedSource {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
-        // Queue an urgent poll after the running poll, which may skip a file that has just changed.
+        // If a poll is already running, queue this one behind it. The running poll may miss a recent edit.
         return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
@@ -201,8 +201,8 @@ final class WatchedSource {
     }
 
     /**
-     * Combines the listed targets with the addresses of their host names. A name keeps its previous addresses until a
-     * lookup finds others.
+     * Replaces the host names in the target list with their IP addresses. If a name does not resolve, it keeps its
+     * previous addresses.
      *
      * @param shortage returns an error if the heap has no room for the given number of targets
      */
@@ -238,8 +238,8 @@ final class WatchedSource {
     }
 
     /**
-     * Whether a changed target list must wait until its new host names resolve. Otherwise a renamed server would
-     * briefly disappear, and all clients could go to a backup target or to the first server whose name resolves.
+     * Whether to delay a new target list until its host names resolve. Applied too early, the list would lack the
+     * unresolved servers, and all clients could go to one server or to a backup.
      */
     private boolean awaitsNewNames(Collection<NameStatus> names, long now) {
         boolean isPending = names.stream()

@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // Submit empty tasks until the JDK starts a new carrier thread. When its task queue is not empty, the JDK
-        // starts a carrier only once the queue is full.
+        // Force the JDK to start a new carrier thread by filling its task queue with empty tasks. A partly filled queue
+        // does not trigger that.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

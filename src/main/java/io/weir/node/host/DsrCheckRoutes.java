@@ -33,8 +33,8 @@ public record DsrCheckRoutes(CheckTable table) {
     }
 
     /**
-     * Chooses the health check's source address. It must be on one of the listener's interfaces, or the data path would
-     * miss the replies. Addresses with short prefixes are preferred, because a /32 or /128 is probably another VIP.
+     * Chooses the health check's source address from the listener's interfaces, so that the data path sees the replies.
+     * Prefers short prefixes, because a /32 or /128 is probably another VIP.
      */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());

@@ -19,11 +19,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Warns about targets that clients can reach directly, on any port. Such access is possible because Weir enables IP
- * forwarding. If it is unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
+ * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
+ * forwarding.
  *
  * @param passes tests whether the firewall lets a packet through
- * @param caveat the text that precedes the warning if the firewall's effect is uncertain
+ * @param caveat a prefix for the warning, used if the firewall's rules cannot be read
  * @param interfaces tests whether this host has an interface with a given name
  */
 record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {

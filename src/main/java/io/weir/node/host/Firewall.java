@@ -95,8 +95,8 @@ final class Firewall {
     }
 
     /**
-     * The flag "dormant" disables a table. Some nft versions print that flag under a wrong name, so any unknown flag
-     * counts as "dormant".
+     * Whether an nftables table may be disabled ("dormant"). Any unknown flag counts, because some nft versions
+     * misprint the dormant flag.
      */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
@@ -120,7 +120,7 @@ final class Firewall {
         return chain.startsWith(FIREWALLD);
     }
 
-    /** Returns the packet's firewalld zone. The name of the chain that assigns zones depends on the version. */
+    /** Returns the packet's firewalld zone. Tries two chain names, because firewalld versions differ. */
     Optional<String> firewalldZone(FirewallPacket packet) {
         return Stream.of("filter_INPUT_ZONES", "filter_INPUT_POLICIES")
                 .flatMap(chain -> rules.getOrDefault(FIREWALLD + chain, List.of()).stream())
@@ -139,7 +139,7 @@ final class Firewall {
                 .allMatch(chain -> isCertain(chain, packet, Outcome.ACCEPTED));
     }
 
-    /** Whether the chain's outcome is {@code wanted}, regardless of the rules that Weir cannot evaluate. */
+    /** Whether the chain is certain to have the given outcome, even if Weir cannot evaluate some rules. */
     private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted).through(chain.key(), 0);
         return (outcome == Outcome.ENDED ? chain.policy() : outcome) == wanted;

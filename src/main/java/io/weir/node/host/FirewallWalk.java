@@ -46,7 +46,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return Outcome.ENDED;
     }
 
-    /** Returns empty if evaluation continues with the next rule. */
+    /** Evaluates a firewall rule. Returns empty if the packet continues to the next rule. */
     private Optional<Outcome> apply(JsonNode rule, int jumps) {
         FirewallMatch matches = FirewallMatch.YES;
         for (JsonNode statement : rule.path("expr")) {
@@ -67,7 +67,10 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet, as a redirect or an iptables extension can. */
+    /**
+     * Whether a rule might stop the packet even though it has no verdict. Examples are redirects and iptables
+     * extensions.
+     */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -90,10 +93,10 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. Returns empty to continue with the next rule.
+     * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>If it is unknown whether the rule matches, this method is conservative. It skips a rule that would give the
-     * {@code wanted} outcome, and returns UNSURE for a rule that would give the opposite outcome.
+     * <p>It may be unknown whether the rule matches. Such a rule is skipped if its outcome equals {@code wanted}.
+     * Otherwise the result is UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

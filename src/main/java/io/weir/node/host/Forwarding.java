@@ -41,8 +41,9 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports the interfaces that have IP forwarding disabled. Only the {@code attached} interfaces make {@code GET
-     * /ready} fail. Devices stacked on them, such as macvlans, do not, because most packets never reach those devices.
+     * Reports the interfaces that have IP forwarding disabled. On an attached interface, this problem makes {@code GET
+     * /ready} fail. On a stacked device, such as a macvlan, it is only reported, because most packets bypass such
+     * devices.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -64,7 +65,10 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         return outages;
     }
 
-    /** Returns the first forwarding sysctl that is off. IPv6's {@code conf/all} is first, as it sets all others. */
+    /**
+     * Finds a forwarding sysctl that is off. For IPv6, prefers {@code conf/all}, because setting it fixes all
+     * interfaces.
+     */
     private Stream<String> disabledSysctl(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

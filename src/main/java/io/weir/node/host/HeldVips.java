@@ -36,9 +36,10 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0". If the VIPs are unknown, names the VRRP
-     * instances in the master state instead. That happens if the BPF maps are unreadable or a listener has a wildcard
-     * address.
+     * Describes each VIP that this host holds, as in "192.0.2.1 on eth0".
+     *
+     * <p>The VIPs are unknown if the BPF maps are unreadable or a listener has a wildcard address. The result then
+     * names the VRRP instances for which this host is master.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -57,10 +58,12 @@ public final class HeldVips {
     }
 
     /**
-     * @param roles this host's last reported role (such as master or backup) in each VRRP instance
-     * @param listeners the listeners' addresses, where an empty Optional is the wildcard address. The set is empty if
-     *     the BPF maps are unreadable
-     * @param addresses this host's addresses, with their interfaces
+     * Describes the VIPs that this host holds.
+     *
+     * @param roles this host's last reported role in each VRRP instance
+     * @param listeners the listeners' addresses, or none if the BPF maps are unreadable. {@code Optional.empty()}
+     *     stands for the wildcard address
+     * @param addresses maps this host's addresses to their interfaces
      */
     static List<String> of(
             Map<String, VipRole> roles,
@@ -122,7 +125,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived.conf. Empty if keepalived is not running, or if some VIPs may be unknown. */
+    /** Returns the VIPs in keepalived.conf. Empty if keepalived is not running, or if the list may be incomplete. */
     static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)

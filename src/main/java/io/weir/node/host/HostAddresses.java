@@ -55,7 +55,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later)));
     }
 
-    /** @param links the names of the interfaces to include, by interface index */
+    /** Returns the addresses of these interfaces. {@code links} maps each interface index to its name. */
     static List<Held> heldBy(Map<Integer, String> links) {
         return OwnAddresses.held().stream()
                 .flatMap(own -> {
@@ -86,7 +86,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return families;
     }
 
-    /** Returns the Ethernet interface that has this address, and so answers ARP or neighbour discovery for it. */
+    /** Returns the Ethernet interface that has this address. That interface answers its ARP and NDP requests. */
     public Optional<String> answering(IpAddress address) {
         return Optional.ofNullable(ethernet.get(address));
     }
@@ -104,9 +104,8 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     /**
-     * Whether a packet with this source address can only come from this host. Other hosts cannot spoof a local address,
-     * because the kernel drops incoming packets that have one as their source. Other containers and network namespaces
-     * on the machine do not count as this host.
+     * Whether a caller's source address belongs to this host. The address can be trusted, because the kernel drops
+     * incoming packets with a local source address. Other containers and network namespaces do not count as this host.
      *
      * @return false if the kernel cannot be queried
      */

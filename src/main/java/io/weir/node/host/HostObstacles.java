@@ -69,7 +69,7 @@ public final class HostObstacles {
                 .toList();
     }
 
-    /** Looks up the routes to the targets of the selected proxies only, because each lookup is a kernel request. */
+    /** Caches the routes to the selected proxies' targets. Skips other proxies, as each lookup is a kernel request. */
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());
@@ -122,7 +122,7 @@ public final class HostObstacles {
         return new HostObstacles(desired).obstaclesAndRisks(handlesReplies(desired));
     }
 
-    /** Finds firewall and ARP settings that block traffic. Does not report addresses that are not assigned yet. */
+    /** Finds firewall and ARP settings that block traffic. Unassigned addresses are not reported. */
     public static List<Finding> ofFirewall(Desired desired) {
         return new HostObstacles(desired).ofFirewall(handlesReplies(desired));
     }
@@ -135,8 +135,8 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns the warnings about this host for {@code weir setup --from}. Assumes that keepalived will move the source
-     * NAT addresses with the VIPs once it loads its new configuration.
+     * Returns the host warnings for {@code weir setup --from}. Assumes that the source NAT addresses fail over with the
+     * VIPs, as keepalived's new configuration will ensure.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();
@@ -145,7 +145,7 @@ public final class HostObstacles {
         return Finding.texts(new HostObstacles(desired).risks(moving));
     }
 
-    /** Finds host settings that block a data path on the {@code attached} interfaces. Does not resolve host names. */
+    /** Finds host settings that block traffic on the given interfaces. Does not resolve host names. */
     public static List<Finding> of(Desired desired, Set<String> attached) {
         HostObstacles check = new HostObstacles(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(check.targetsOfAll(HostObstacles::isRouted));
@@ -153,7 +153,7 @@ public final class HostObstacles {
         return concat(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
-    /** Lists the host settings that block a running node's traffic, except disabled IP forwarding. Never throws. */
+    /** Lists the host settings that block a running node's traffic. Does not check IP forwarding. Never throws. */
     public static List<String> of(Snapshot snapshot) {
         return describe(() -> new HostObstacles(snapshot).obstacles(attached(snapshot)::contains));
     }

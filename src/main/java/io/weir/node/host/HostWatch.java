@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check for new targets, whose replies may arrive on an interface without the data path. The delay is
-     * harmless, because the TC egress program translates those replies until the data path is attached there.
+     * How often to check for new targets, so that the data path can be attached to their interfaces. The delay is
+     * harmless: meanwhile, the TC egress program translates their replies.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -60,7 +60,9 @@ public final class HostWatch implements AutoCloseable {
         this.reported = reported;
     }
 
-    /** Reports the routes to these targets before returning, so that the engine knows where replies arrive. */
+    /**
+     * Starts watching the host. First reports the routes to the targets, so that the engine knows where replies arrive.
+     */
     public HostWatch start(Set<Endpoint> targets) {
         initialTargets = targets;
         try {
@@ -78,8 +80,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} as soon as a host address is added or removed, without batching. Speed matters, because a
-     * listener on all local addresses ({@code :local}) serves a new address only once the data path knows it.
+     * Runs {@code task} immediately when a host address is added or removed. Any delay would keep {@code :local}
+     * listeners from serving a new address.
      */
     public HostWatch onAddressChange(Runnable task) {
         return watch("addresses", Duration.ofNanos(1), addressChanges, task);
@@ -112,7 +114,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The engine replaces this map only when a target is added or removed, so first compare the references.
+        // The engine replaces this map only when a target is added or removed. So a cheap != detects changes below.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
@@ -136,8 +138,10 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive. Targets on this host map to "lo", which is needed
-     * for flows taken over from a peer. Loopback addresses are omitted, because no peer can have a flow to them.
+     * Returns the interface on which each target's replies arrive.
+     *
+     * <p>A target on this host gets "lo", so that this node can take over a peer's flows to it. Targets such as
+     * 127.0.0.1 are skipped, because peers cannot reach them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

@@ -16,9 +16,10 @@ import java.util.stream.Stream;
 
 /**
  * Infers the VRRP roles from keepalived's configuration. This host is the master of a VRRP instance if it has one of
- * the instance's addresses. FAULT cannot be distinguished from BACKUP.
+ * the instance's addresses. FAULT is reported as BACKUP.
  *
- * <p>This class must work without privileges, because Weir uses it when it may not read keepalived's notify FIFO.
+ * <p>Weir uses this class when it lacks permission to read keepalived's notify FIFO, so the class must work without
+ * privileges.
  */
 public final class InferredRoles implements VipWatch.Inference {
 
@@ -36,7 +37,10 @@ public final class InferredRoles implements VipWatch.Inference {
         return Optional.of(roles);
     }
 
-    /** Finds keepalived's configuration file. Also tries the default path, because the process may be invisible. */
+    /**
+     * Finds keepalived's configuration file from its command line. Falls back to the default path, as /proc may hide
+     * the process.
+     */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<Path> named = ProcessHandle.allProcesses()
                 .flatMap(process -> keepalivedCommandLine(process.pid()))

@@ -30,7 +30,10 @@ final class NextHops {
 
     private record Best(int prefixLength, int priority, List<Hop> hops) {
 
-        /** Returns the better route. Equal routes are merged, as Linux lists each IPv6 multipath hop separately. */
+        /**
+         * Returns the better route. On a tie, combines the next hops, because Linux lists each hop of an IPv6 multipath
+         * route separately.
+         */
         Best merge(Best other) {
             if (prefixLength != other.prefixLength) {
                 return prefixLength > other.prefixLength ? this : other;
@@ -73,7 +76,7 @@ final class NextHops {
         }
     }
 
-    /** Call this after all routes have been added. */
+    /** Returns all next hops. Add all routes before calling this. */
     Set<NextHop> all() {
         Set<NextHop> all = new HashSet<>(found);
         bestRoutes.forEach((lookup, best) -> best.hops().stream()

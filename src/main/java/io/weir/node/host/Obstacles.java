@@ -19,9 +19,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds host settings that are certain to block traffic, and says how to fix them. Most packets bypass the firewall,
- * because the data path forwards them. The firewall sees only packets to targets on this host, and replies that arrive
- * on interfaces without the data path.
+ * Finds host settings that are certain to block traffic, and suggests fixes.
+ *
+ * <p>Most traffic bypasses the firewall, so its rules matter only for packets to local targets, and for replies on
+ * interfaces where Weir is not attached.
  */
 public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
 
@@ -151,8 +152,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
 
     private String firewalldRemedy(FirewallPacket packet, String ports) {
         if (packet.to().isPresent()) {
-            // Conntrack marks a forwarded reply as invalid, and firewalld drops it before any zone rule applies. So
-            // opening a port cannot help; the data path must handle the replies before they reach the firewall.
+            // Advise letting the data path handle the replies before the firewall sees them. Opening a port would not
+            // help: conntrack marks them as invalid, so firewalld drops them before any zone rule.
             return "add " + packet.from() + " to :reply-interfaces";
         }
         String options = Stream.of(ports.split(","))
@@ -173,7 +174,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         if (vip.family() != Family.V4
                 || holders.isEmpty()
                 || holders.contains(name)
-                || kernel.stacked().apply(name).stream().anyMatch(holders::contains) // such as keepalived's macvlan
+                // the VIP is on a macvlan or similar
+                || kernel.stacked().apply(name).stream().anyMatch(holders::contains)
                 || !interfacesWith(held -> held.network().contains(vip)).contains(name)) {
             return Optional.empty();
         }

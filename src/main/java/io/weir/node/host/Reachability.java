@@ -23,8 +23,8 @@ public final class Reachability {
     /** @param socket an unconnected socket, which may be bound to a local address; this method closes it */
     public static Optional<String> of(Endpoint target, Socket socket) {
         try (socket) {
-            // Never complete the handshake: these options delay the final ACK, and make close() send an RST. MySQL
-            // would count a completed connection without a login as an error.
+            // Abort the handshake, because MySQL counts a connection without a login as an error. These options delay
+            // the final ACK, and make close() send an RST.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             // Include the zone, without which a link-local address is unreachable.

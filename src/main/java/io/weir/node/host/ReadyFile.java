@@ -66,8 +66,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file if no data path is attached. Call this before attaching, or {@code weir-ready} would
-     * succeed too early. A Debian installation leaves such a file, because it starts a node without proxies.
+     * Removes a stale ready file if no data path is attached. Call this before attaching, so that {@code weir-ready}
+     * does not succeed too early. Installing the Debian package leaves a stale file, by starting Weir without proxies.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A file that lists the addresses that the network routes to this host, according to the last call of the address hook.
- * {@code weir doctor} reads the file. The first line is the version, and each other line is one address.
+ * A file that stores the address hook's last result: which addresses the cloud routes to this host. {@code weir doctor}
+ * reads the file. It has a version line, and then one address per line.
  */
 public final class RoutedAddresses {
 
@@ -21,7 +21,7 @@ public final class RoutedAddresses {
         this.file = RuntimeFile.ROUTED.of(pinPath);
     }
 
-    /** Returns no addresses if the file is missing, damaged or of a later version. */
+    /** Returns an empty list if the file is missing or damaged, or has a newer format. */
     public List<IpAddress> read() {
         List<String> lines = file.lines();
         if (lines.indexOf(VERSION) != 0) {

@@ -36,7 +36,7 @@ public final class ServerMacs {
         this.dataplane = dataplane;
     }
 
-    /** The server addresses by VIP, for all proxies that use direct server return without a tunnel. */
+    /** Maps each VIP to its servers' addresses. Covers only direct server return without a tunnel. */
     static Map<IpAddress, Set<IpAddress>> servers(Snapshot snapshot) {
         Map<IpAddress, Set<IpAddress>> servers = new HashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {

@@ -165,8 +165,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if the address is in a {@code :source-networks} prefix that overlaps one of this host's subnets. Targets in
-     * that subnet would look for the address on their own link, instead of sending their replies to the router.
+     * Warns if the address's {@code :source-networks} prefix overlaps a local subnet. Targets in that subnet would
+     * treat the address as on-link, and would not reply through the router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()

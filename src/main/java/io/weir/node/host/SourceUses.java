@@ -53,8 +53,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the VIPs and configured source addresses that this host can use now for source NAT toward the target.
-     * They must be assigned to an Ethernet interface, so the result on a VRRP backup is empty.
+     * Returns the VIPs and configured addresses that are usable for source NAT to this target. Only addresses currently
+     * on an Ethernet interface count, so a VRRP backup has none.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -69,8 +69,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the source NAT addresses that these targets see. Targets on this host are omitted, because they see the
-     * clients' real addresses, unless the proxy translates between IPv4 and IPv6.
+     * Returns the NAT source addresses used for these targets. A target on this host needs one only if the proxy
+     * translates between IPv4 and IPv6.
      */
     List<SourceUse> towards(Collection<Endpoint> targets) {
         Map<SourceUse, Integer> counts = new LinkedHashMap<>();
@@ -87,7 +87,7 @@ public record SourceUses(
         return uses;
     }
 
-    /** Returns the families to which clients are translated, such as IPv4 if IPv6 clients go to IPv4 targets. */
+    /** Returns the address families that the proxy translates to. For IPv6 clients with IPv4 targets, that is IPv4. */
     static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())

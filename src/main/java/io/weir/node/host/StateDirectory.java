@@ -3,12 +3,12 @@ package io.weir.node.host;
 import io.weir.model.Settings;
 import java.nio.file.Path;
 
-/** The directory for files that survive a reboot: systemd's state directory, or /var/lib/weir. */
+/** The directory for files that survive a reboot: systemd's $STATE_DIRECTORY if set, otherwise /var/lib/weir. */
 public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Returns a state file's path. A hash of the BPF pin path separates the files of several nodes on one host. */
+    /** Returns a state file's path. A custom BPF pin path is hashed into the name, so nodes can share a host. */
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
         boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());

@@ -21,7 +21,7 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
         return family == Family.V4 ? 20 : 40;
     }
 
-    /** Sends on a new socket, because a shared socket's buffer would fill up with segments that wait for ARP. */
+    /** Sends the segment on a new socket. A shared socket's buffer would fill up with segments waiting for ARP. */
     public void send(int flags, int sequence, int interfaceIndex) {
         try (RawSocket socket = new RawSocket(destination.bytes(), interfaceIndex)) {
             socket.send(packet(flags, sequence));

@@ -18,9 +18,9 @@ public final class UnansweredAddresses {
     private UnansweredAddresses() {}
 
     /**
-     * Starts ARP or neighbour discovery for each on-link address that this host does not have. Does not block.
+     * Sends ARP or neighbour discovery requests without blocking. Skips local and off-link addresses.
      *
-     * @return the addresses that an earlier call has queried, and for which no reply has arrived yet
+     * @return the addresses whose earlier requests are still unanswered
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();

@@ -47,7 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // Ignore /32 and /128 networks, such as assigned VIPs, so that master and backup write the same file.
+        // The VRRP master and backup must write the same file, so ignore /32 and /128 addresses such as the master's
+        // VIPs.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

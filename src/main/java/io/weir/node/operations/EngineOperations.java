@@ -72,7 +72,7 @@ public class EngineOperations implements Operations {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
 
-    /** Lets source routes use these host names before they resolve. Until then, the routes match no client. */
+    /** Allows unresolved host names in source routes. Such a route matches no client until its name resolves. */
     public void allowUnresolved(Set<String> hosts) {
         engine.report(withoutAddresses(hosts));
     }

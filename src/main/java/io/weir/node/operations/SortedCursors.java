@@ -26,9 +26,11 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors in a batch. A batch fits in a CPU core's cache, but exceeds 128 KiB, so that free() returns
-     * its memory to the kernel. Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index
-     * into the low bits of a long.
+     * The number of cursors in a batch. A batch should fit in a CPU core's cache. It should also exceed 128 KiB,
+     * because free() then returns the memory to the kernel.
+     *
+     * <p>Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index into the low bits of a
+     * long.
      */
     private static final int RUN = 4096;
 
@@ -127,8 +129,8 @@ final class SortedCursors implements AutoCloseable {
     }
 
     /**
-     * Sorts a batch in two passes, because numbers sort faster than objects. The first pass sorts numbers that combine
-     * a cursor's prefix with its index in the batch. The second pass only has to reorder cursors with equal prefixes.
+     * Sorts a batch in two passes. The first sorts roughly, by the leading bits of each key. It uses a long[], which
+     * sorts faster than objects. The second pass only has to resolve ties.
      */
     private static Cursor[] sort(List<Cursor> batch) {
         long[] order = new long[batch.size()];

@@ -25,17 +25,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The connections in the flow table. Listings and totals omit timed-out flows, but {@link #end} includes them.
+ * Lists, counts and ends the connections in the flow table. Only {@link #end} includes timed-out flows.
  *
- * <p>Connections are listed in sorted pages. Scanning the unsorted table for every page would take quadratic time, so a
- * {@link Listing} caches the sorted keys from the second page on. Building this cache takes up to 250 MB outside the
- * heap. Connections that start after the scan may be missing from the pages.
+ * <p>Results come in sorted pages. Scanning the table for every page would take quadratic time, so the request for the
+ * second page builds a cache of sorted keys ({@link Listing}). That takes up to 250 MB outside the heap. Connections
+ * that start later may be missing from the pages.
  */
 public final class TrackedConnections implements Connections {
 
     private static final int END_BATCH = 1024;
 
-    /** The number of keys that a listing buffers in its first scan of the flow table. They take up to 42 MB. */
+    /** The first scan of the flow table keeps at most this many connection keys in memory. They take up to 42 MB. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -121,7 +121,7 @@ public final class TrackedConnections implements Connections {
         if (limit < 1) {
             throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
         }
-        // Most callers want only the first page, so only later pages get a large buffer of keys.
+        // Read ahead only a little for the first page, because most callers never request a second.
         Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
         boolean kept = false;
@@ -131,7 +131,7 @@ public final class TrackedConnections implements Connections {
                 keep(new CachedListing(filter, page.next().get(), listing));
                 kept = true;
             } else {
-                // An earlier query may have cached keys for the next page. They may be outdated, so discard them.
+                // Discard the cached data for the next page. It comes from an earlier query, and may be outdated.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -224,8 +224,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // A scan of only the keys is faster, but includes timed-out flows. Use it only with a large buffer, because
-            // those flows could fill a small buffer and force another scan.
+            // Scanning only the flow keys is faster, but cannot skip timed-out flows. Those could fill a small buffer
+            // and force another scan, so require a large buffer.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

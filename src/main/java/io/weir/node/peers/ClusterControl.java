@@ -117,7 +117,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return joining;
     }
 
-    /** Reads the member list last, so that a peer that dies during this call counts as gone. */
+    /** Returns which peers are in sync. Reads the member list last, to notice a peer that dies during this call. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();

@@ -171,7 +171,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Compares this node's flows with the peers' copies. The future completes as soon as the comparison starts. */
+    /** Starts comparing this node's flows with the peers' copies. The future does not wait for the result. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -196,7 +196,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** While {@code out} is true, this node tells peers that it cannot take a VIP. {@code out} must not block. */
+    /** Sets the condition under which this node tells peers that it cannot take a VIP. The condition must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
     }
@@ -335,9 +335,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the source NAT ports among the nodes, in node id order. After a failover, new connections then cannot
-     * collide with the failed node's unreplicated connections. This is also why the ports are not divided again when a
-     * node leaves.
+     * Gives each node its own range of source NAT ports, in node id order. After a failover, new connections then
+     * cannot collide with unreplicated ones. A node that leaves keeps its range for the same reason.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());
@@ -345,7 +344,11 @@ public final class ClusterService implements AutoCloseable {
         dataplane.shareSourcePorts(nodes.headSet(membership.self()).size(), nodes.size());
     }
 
-    /** A prepared reload. {@code change} has the old and new key names, if the keys or their order have changed. */
+    /**
+     * A prepared reload of the cluster settings.
+     *
+     * @param change the old and new key names; empty if the keyring and its order are unchanged
+     */
     public record ClusterReload(Optional<Change> change, Runnable apply) {
 
         public static final ClusterReload NONE = new ClusterReload(Optional.empty(), () -> {});

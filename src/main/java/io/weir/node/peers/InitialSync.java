@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a starting node from taking a VIP until it has its peers' state and connections. The wait also ends after
- * {@link #STALL_TIMEOUT} without progress, unless the node is excluded from the cluster. The node waits only once, even
- * if more peers join later.
+ * Makes a starting node wait for its peers' state and connections before it takes a VIP. The wait ends after {@link
+ * #STALL_TIMEOUT} without progress, but a node that is excluded from the cluster keeps waiting. Peers that join later
+ * cause no new wait.
  *
  * <p>Peers with an older Weir version report no progress, so the timeout may expire during their transfer.
  */
@@ -25,7 +25,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** Starts at -1, so that the first poll counts as progress and starts the timeout. */
+    /** The progress counter at the last poll. The initial -1 makes the first poll start the timeout. */
     private long progressSeen = -1;
 
     private long progressAt;

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An empty update. Applying it saves the current allow and deny lists in the cluster's configuration if needed. */
+    /** An update without changes. It is used to embed the current access lists in the cluster's configuration. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
@@ -86,7 +86,9 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         }
     }
 
-    /** Uses ctime, because copying tools may preserve the mtime. */
+    /**
+     * Whether the file last changed before the given time. Uses ctime, because copying tools may preserve the mtime.
+     */
     private static boolean isOlder(Path file, long time) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;

@@ -35,7 +35,7 @@ final class ListingComparison {
 
     record Difference(NodeId peer, String source) {}
 
-    /** The target lists that a node has recently discovered. {@code lastSeen} is keyed by the hash of a list. */
+    /** A node's recently discovered target lists. {@code lastSeen} maps each list's hash to when it was last seen. */
     private record History(long began, Map<String, Long> lastSeen) {
 
         void expire(long before) {

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait while its peers hold orphans: replicated connections whose owner node is down. Only a
- * connection's owner replicates it, so the starting node cannot receive an orphan until it has a live owner again.
+ * Makes a starting node wait while the cluster has orphans: connections whose owner node is down. Only the owner
+ * replicates a connection, so the starting node would miss the orphans.
  *
  * <p>The peers are polled in the background. Not thread-safe.
  */
@@ -24,12 +24,12 @@ final class OrphanWait {
     private Optional<String> lastResult = NOT_QUERIED;
     private boolean hasQueried;
 
-    /** @param query returns a message if a peer holds orphans; may take seconds */
+    /** @param query returns a message if a peer holds replicas whose owner node is down; may take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }
 
-    /** Returns why the starting node must still wait, or empty. Does not block. */
+    /** Returns the reason why startup must still wait, if any. Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();

@@ -43,7 +43,7 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
                 .findFirst();
     }
 
-    /** Finds a peer that holds replicas of connections whose owner is dead or restarting; see {@link OrphanWait}. */
+    /** Finds a peer that holds the connections of a dead or restarting node; see {@link OrphanWait}. */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));
         flows.peers().forEach((peer, link) -> {

@@ -41,10 +41,10 @@ import java.util.function.UnaryOperator;
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
 
     /**
-     * Asks the engine to add the targets of these replicated flows to the data path's target map.
+     * Asks the engine to add the targets of these replicated flows to the BPF target map.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}, because after a failover they would reset the flows to such
-     * unlisted targets. A skipped flow only stalls until this node discovers its target.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. If this node has not yet discovered such a proxy's target,
+     * adding it would get its flows reset after a failover. Without the entry, the flows only stall until discovery.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -56,7 +56,7 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
         report(targets);
     }
 
-    /** Uses a loop, because a stream collector allocates a lambda per flow, which is slow without the C2 compiler. */
+    /** Groups TCP flows by proxy. A stream would allocate a lambda per flow, which is slow without the C2 JIT. */
     private static Map<String, List<FlowRecord>> tcpByProxy(List<FlowRecord> flows) {
         Map<String, List<FlowRecord>> byProxy = new HashMap<>();
         for (FlowRecord flow : flows) {
@@ -78,8 +78,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Asks the engine to restore any removed target that a replicated flow uses. This covers a race: a peer's flow can
-     * arrive just after the engine has found the target unused.
+     * Asks the engine to restore removed targets that still have replicated flows. A peer's flow can arrive just after
+     * the engine has decided that its target is unused.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

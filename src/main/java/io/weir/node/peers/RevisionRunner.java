@@ -47,7 +47,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that may stay unresolved. They include those of a rollback, which must work while DNS is down. */
+    /** Host names that need not resolve. A rollback adds its host names, because it must work while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -114,7 +114,7 @@ final class RevisionRunner implements Runner {
         return StoredRevisions.read(revision, own, lists, StoredList.usedBy(active()));
     }
 
-    /** @throws io.weir.config.ConfigException if the file of an allow or deny list has errors */
+    /** @throws io.weir.config.ConfigException if an access list file is invalid */
     ListUpdate readLists(String self) {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), lists, self);
     }

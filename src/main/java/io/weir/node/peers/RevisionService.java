@@ -139,7 +139,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 if (head.isEmpty()) {
                     throw refused("the first revision has no predecessor to roll back to: omit --confirm");
                 }
-                read(head.map(Header::id)); // fail now if the revision to roll back to is unreadable
+                read(head.map(Header::id)); // fail early if the rollback target is unreadable
             }
             RevisionTexts.Built built = texts.written(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
@@ -267,7 +267,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
             Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
-            runStep(() -> {}); // refresh "view", so that the caller sees the new revision
+            runStep(() -> {}); // an empty step publishes the new revision to the caller
             return done;
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
@@ -303,8 +303,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Undoes a failed revision by rolling all nodes back to its parent. Always throws, to report the failure. If the
-     * parent was applied with {@code --confirm}, its confirmation timer starts again.
+     * Rolls all nodes back from a failed revision to its parent, and then throws to report the failure. If the parent
+     * was applied with {@code --confirm}, its confirmation timer restarts.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {
@@ -316,7 +316,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         throw refused("revision " + failed.number() + " was reverted, because it failed on " + failures);
     }
 
-    /** @throws io.weir.config.ConfigException if the file of an allow or deny list on this node has errors */
+    /** @throws io.weir.config.ConfigException if one of this node's access list files has errors */
     public synchronized ListUpdate readLists() {
         return runner.readLists(self);
     }

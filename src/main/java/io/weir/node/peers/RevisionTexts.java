@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Builds the text of a new configuration revision, including the content of each allow or deny list that it uses. A
- * list keeps its content unless the request supplies new content.
+ * Builds the text of a new configuration revision, with the allow and deny lists embedded. Lists are carried over
+ * unchanged unless the request replaces them.
  *
  * @param self the name of this node
  */
@@ -26,8 +26,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     record Built(String text, Desired desired) {}
 
     /**
-     * Embeds the allow and deny lists in an operator's configuration. Each list comes from the first source that has
-     * it: {@code text} itself, the newest revision ({@code head}), or the list's file.
+     * Embeds copies of the allow and deny lists in a configuration text. If the text lacks a list, the list is copied
+     * from the newest revision. If that lacks it too, the list's file is read.
      *
      * @throws ConfigException with all errors in the text
      */
@@ -41,7 +41,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if an allow or deny list is corrupt. The parser does not check lists whose checksum it already knows. */
+    /** Throws if an access list is corrupt. The parser may not notice, because it skips lists with a known checksum. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

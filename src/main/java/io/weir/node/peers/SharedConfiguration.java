@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Shares the configuration with peers: sets up configuration revisions and the {@link Comparison} with peers. */
+/** Sets up the sharing of configuration revisions, and the {@link Comparison} with the peers' configurations. */
 public final class SharedConfiguration implements AutoCloseable {
 
     /** The path at which {@code weir setup} writes the keyring on a node that joins the cluster. */

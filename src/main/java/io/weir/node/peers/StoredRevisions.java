@@ -124,8 +124,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start if the configuration revision that the node last ran is missing or damaged. If there is no
-     * record of which revision ran, any damaged revision newer than {@code start} prevents the start.
+     * Throws if the node's last active configuration revision is missing or damaged. If that revision is unknown,
+     * throws if any revision newer than the chosen one ({@code start}) is damaged.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -68,8 +68,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Maps proxy numbers to the VIPs that other nodes hold. On a VRRP master, VIPs outside the local subnets are
-     * omitted, because they may be routed to this node without being assigned to it.
+     * Maps each proxy's number to its VIP, if another node holds that VIP. A VRRP master skips VIPs outside its
+     * subnets, because routers may send their traffic here on purpose.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

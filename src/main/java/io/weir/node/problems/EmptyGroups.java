@@ -33,7 +33,7 @@ public final class EmptyGroups {
         return proxy.groups().anyMatch(group -> hasNoUsableTarget(proxy, group));
     }
 
-    /** Ignores targets in an address family that the proxy does not use. */
+    /** Whether the group has no usable target. Only the address families that the proxy uses are considered. */
     private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
         if (!hasLastResort(group)) {
             return false; // a shortcut for the usual case, because this runs every second for each group

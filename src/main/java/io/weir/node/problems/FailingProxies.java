@@ -31,23 +31,25 @@ import java.util.stream.Collectors;
  * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they use
  * a different source address. Not thread-safe.
  *
- * <p>UDP is ignored, because the data path does not count a single request and reply as a success. Failures are read
- * from the {@link FailureLog}, because the data path's counters lack the protocol and start time.
+ * <p>UDP is not checked, because short UDP exchanges are never counted as successful. Failures come from the {@link
+ * FailureLog}, because the data path's counters lack the protocol and start time.
  */
 public final class FailingProxies {
 
     private static final int MIN_FAILURES = 3;
 
-    /** After a successful connection, a proxy is not reported as failing for this long. */
+    /** How long a successful connection suppresses the proxy's failure alert. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
 
     /** How long clients may still send to a host that has lost the VIP. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** How long after its start a failed connection counts. For timeouts, {@code :syn-timeout-sec} is added. */
+    /**
+     * Failed connections older than this are ignored. For timeouts, the limit is longer by {@code :syn-timeout-sec}.
+     */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading the BPF counters is slow, so each counter adds this to the poll interval: 8 s for 16,000 targets. */
+    /** The poll interval grows by this much per BPF counter, as reading is slow. 16,000 targets add 8 s. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -119,8 +121,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Clears a proxy's failures when this host loses the VIP, because no successful connection will come to clear them.
-     * Checks the host's addresses, because the VRRP roles may be unknown.
+     * Clears a proxy's failures when this host loses the VIP. Normally a successful connection clears them, but none
+     * will arrive now. The loss is detected from the host's addresses, because the VRRP role may be unknown.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =
@@ -138,8 +140,8 @@ public final class FailingProxies {
 
     private boolean isFailing(ProxyStatus status, List<FailedConnection> recent) {
         Progress progress = byProxy.get(status.number());
-        // Failure.INCOMPLETE means that a target answered the SYN, but the client never sent its ACK. This happens to
-        // healthy targets in a spoofed SYN flood. So do not report the proxy if any recent failure is INCOMPLETE.
+        // Do not report the proxy if a recent handshake was INCOMPLETE (the client never sent its ACK). The target did
+        // answer, so the cause may be a spoofed SYN flood.
         if (progress == null
                 || readAt.isBefore(progress.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {

@@ -48,7 +48,11 @@ public final class MissingVips {
 
     private boolean areRolesStale;
 
-    /** @param masters the VRRP instances in the master state, each written as "TIME_OF_BECOMING_MASTER NAME" */
+    /**
+     * The interface that had a VIP, and the VRRP instances in which this host was then master.
+     *
+     * @param masters one string per instance: the time at which it became master, a space, and its name
+     */
     private record Holding(String interfaceName, Set<String> masters) {}
 
     /**

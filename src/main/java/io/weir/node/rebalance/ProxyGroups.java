@@ -33,13 +33,13 @@ import java.util.Queue;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
-/** Finds out which target groups of a proxy can be rebalanced, and which connections each target has. */
+/** Collects a proxy's target groups for rebalancing, along with the connections of each target. */
 final class ProxyGroups {
 
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** Each key maps targets to their effective weights, so groups with equal targets and weights share a pool. */
+    /** The target pools. The key is a group's targets and effective weights, so identical groups share one pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */
@@ -165,8 +165,8 @@ final class ProxyGroups {
     }
 
     /**
-     * Selects the group as the data path does: by server name, else by the longest source prefix, else the default. A
-     * connection taken over from a peer has no known SNI route, and is treated as if no server name had matched.
+     * Returns a flow's target group. Like the data path, tries the SNI route, then the longest source prefix, then the
+     * default. Flows taken over from a peer skip the first step, because their SNI route is unknown.
      */
     private Map<Integer, Member> groupOf(Flow flow) {
         if (flow.sniRoute().isPresent()) {

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * How long to retry restoring a proxy's normal weights. An attempt fails if the BPF map has no room for a new
-     * lookup table, but unused tables are freed after 2 s.
+     * The timeout for restoring a proxy's normal weights. If the BPF map is full, restoring must wait 2 s until unused
+     * lookup tables are freed.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -34,7 +34,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Retry until the engine accepts the normal weights. The engine itself retries failed data path writes.
+        // Retry only until the engine accepts the normal weights. From then on, the engine retries failed map writes.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }

@@ -31,7 +31,7 @@ final class Rebalance implements RunningRebalance {
 
     private static final Logger LOG = LoggerFactory.getLogger(Rebalance.class);
 
-    /** How long steering continues after the last reset, so that the clients can reconnect. */
+    /** How long the temporary weights stay after the last connection reset, so that clients can reconnect. */
     private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     final ProxySteering steering;
@@ -54,7 +54,7 @@ final class Rebalance implements RunningRebalance {
     private OptionalLong lastStepMs = OptionalLong.empty();
     private long lastResetMs;
 
-    /** How many connections the rate limit allows to be reset now (a token bucket). */
+    /** The token bucket of the rate limit: how many connections may be reset now. */
     private double credit;
 
     Rebalance(NodeParts node, ProxyGroups groups, List<String> notes, int rate, int maxResets, Runnable onEnd) {
@@ -126,7 +126,7 @@ final class Rebalance implements RunningRebalance {
                 name, RebalanceStatus.RUNNING, message, planned(), resetCount(), List.of(), List.of(), clients);
     }
 
-    /** Resets the {@code counts[i]} longest-idle connections of target i. Returns the affected clients. */
+    /** For each target i, resets {@code counts[i]} connections, longest idle first. Returns the affected clients. */
     private List<String> resetIdlest(int[] counts) {
         Map<Member, Integer> wanted = new HashMap<>();
         IntStream.range(0, counts.length)

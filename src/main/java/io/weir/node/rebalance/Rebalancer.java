@@ -125,7 +125,7 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
                 .flatMap(rebalance -> rebalance.steering.describe(group, target));
     }
 
-    /** Stops all rebalances. Call this before the engine stops, or their temporary weights stay in the data path. */
+    /** Stops all rebalances. Call this while the engine still runs, so that it can remove the temporary weights. */
     @Override
     public synchronized void close() {
         closed = true;

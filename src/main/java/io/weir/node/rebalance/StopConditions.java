@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // Also test temporaryWeight(): if all targets fail, they all stay in use, so hasSameTargets() sees no change.
+        // If all targets fail, Weir keeps using them all. Only temporaryWeight() detects that case.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -42,9 +42,11 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Detects failed connections to the targets that the rebalance steers clients to, because health checks may be slow
-     * or absent. Detecting an unanswered SYN can take {@code :syn-timeout-sec}. With direct server return, unanswered
-     * and refused connections are not detected.
+     * Returns a reason to stop if a connection has failed to a target that is gaining clients. Health checks are not
+     * enough, because they may be slow or disabled.
+     *
+     * <p>An unanswered SYN may be noticed only after {@code :syn-timeout-sec}. With direct server return, unanswered
+     * and refused SYNs go unnoticed.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();
@@ -64,7 +66,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     private boolean isCausedByTarget(Failure failure) {
         return switch (failure) {
             case REFUSED, NO_TARGET, NO_PORT -> true;
-            // In direct server return, Weir sees no replies, so even a port scan's SYNs look unanswered. Ignore them.
+            // Do not blame a DSR target. Its replies bypass Weir, so even a port scan's SYNs look unanswered.
             case UNANSWERED -> groups.proxy().option(ProxyOption.MODE) != Mode.DSR;
             case LIMITED -> groups.settings().control().rateLimits().perTarget().isPresent();
             case INCOMPLETE, DENIED -> false;

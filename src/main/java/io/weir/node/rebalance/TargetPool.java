@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The targets of one lookup table, with the counts that a rebalance keeps for them. IPv4 and IPv6 targets form separate
- * pools, and routes with the same targets and weights share a pool.
+ * The targets of one Maglev table, and their connection counts during a rebalance. IPv4 and IPv6 have separate pools.
+ * Routes share a pool if they have the same targets and weights.
  */
 final class TargetPool {
 
@@ -90,8 +90,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Change the weights only if the set of underloaded targets has changed, because new weights need a new lookup
-        // table. Until then the old weights stay correct, because these targets fill up in proportion to them.
+        // New weights need a new lookup table, so update them only when the set of underloaded targets changes. Until
+        // then the old weights stay correct, because each target gains connections in proportion to its weight.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

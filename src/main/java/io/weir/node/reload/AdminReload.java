@@ -33,7 +33,10 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         return outcome(() -> dry ? reload.preview(reading.get()) : reload.runSent(reading));
     }
 
-    /** Rejects changed file paths, because an API caller must not choose which files this host reads or writes. */
+    /**
+     * Throws if the new configuration changes a file path. An API caller must not choose which files this host reads or
+     * writes.
+     */
     private Wanted withOwnFiles(Wanted wanted) {
         Settings own = reload.running().settings();
         Map<String, String> moved = own.revisions()

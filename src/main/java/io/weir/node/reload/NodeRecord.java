@@ -68,7 +68,10 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /** Locates the node that runs this configuration file. Falls back to the settings in the file, even if invalid. */
+    /**
+     * Locates the node that runs this configuration file. If none does, reads the location from the file, ignoring
+     * errors.
+     */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         return running(source, written.flatMap(node -> node.adminApi().apiKey()))

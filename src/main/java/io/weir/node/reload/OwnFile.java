@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A change that is refused within this time is retried, because it probably collided with another reload. */
+    /** A reload that is refused this quickly has probably collided with another reload, and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -76,8 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's cluster-wide part was edited: it matches neither the previous file ({@code known}), nor the
-     * running configuration ({@code served}), nor the defaults.
+     * Whether the file's cluster-wide settings were edited. They count as edited if they differ from all of these: the
+     * previous file ({@code known}), the running configuration ({@code served}) and the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
@@ -88,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First save the current allow and deny lists, so that a rollback can restore them. Older Weir versions
-                // did not store the lists in the cluster's configuration.
+                // The first, empty update stores the current access lists, so that a rollback can restore them. A
+                // revision from an older Weir version does not contain them yet.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

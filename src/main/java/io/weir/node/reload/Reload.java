@@ -103,7 +103,7 @@ public final class Reload {
     private synchronized List<Change> run(
             String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
-        // Closing the executor waits for its tasks, so no task keeps using memory after a refused reload.
+        // close() waits for the background tasks, so their memory is freed even if the reload is refused.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
@@ -189,7 +189,7 @@ public final class Reload {
         return cluster.change();
     }
 
-    /** Compares only the settings, because proxies never need a restart and are slow to compare. */
+    /** Returns the changes that need a restart. Skips the proxies, which never need one and are slow to compare. */
     static Stream<Change> restartChanges(Settings before, Settings after) {
         return Changes.between(before, after).stream().filter(Change::needsRestart);
     }
@@ -230,8 +230,8 @@ public final class Reload {
     }
 
     /**
-     * Tracks changes made through the API that are not in the configuration file, and that a reload or restart would
-     * undo. Tracks nothing if {@code :revisions} is on, because that setting saves every change.
+     * Tracks API changes that are missing from the configuration file. A reload or restart would undo them. Inactive
+     * with {@code :revisions}, which saves every change.
      */
     public final class UnsavedChanges {
 

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Predicts which edits of a valid configuration file the running node would refuse in a reload. */
+/** Predicts whether the running node would refuse to reload a valid configuration file, and why. */
 public final class ReloadForecast {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReloadForecast.class);
@@ -48,7 +48,11 @@ public final class ReloadForecast {
         }
     }
 
-    /** @param served supplies the revision that the node currently runs */
+    /**
+     * Returns the reasons why a reload would refuse the edited configuration.
+     *
+     * @param served supplies the configuration revision that is currently active
+     */
     static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();

@@ -105,7 +105,7 @@ public final class ReloadRecord {
         write(file, content.toList());
     }
 
-    /** Only the owner may read the file, because it can contain an API key. A write error does not fail the reload. */
+    /** Writes a reload's result, and tolerates write errors. The file is private, as it can contain an API key. */
     private static void write(Path file, List<String> lines) {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }

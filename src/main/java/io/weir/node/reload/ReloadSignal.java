@@ -15,7 +15,10 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Matches /proc/PID/status if SIGHUP (bit 0) is ignored. A JVM that starts that way never handles SIGHUP. */
+    /**
+     * Matches the SigIgn line of /proc/PID/status if SIGHUP (bit 0) is ignored. A JVM started with SIGHUP ignored never
+     * handles it.
+     */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -23,8 +26,10 @@ public final class ReloadSignal {
     private ReloadSignal() {}
 
     /**
-     * @return the result; empty if no node runs on the pin path
-     * @throws IllegalStateException if the node ended in the meantime, or does not report a result
+     * Sends SIGHUP to the node, and waits for the reload.
+     *
+     * @return the result; empty if no node uses the pin path
+     * @throws IllegalStateException if the node exits or reports no result
      * @throws io.weir.linux.KernelException if this user may not send the signal
      */
     public static Optional<ReloadRecord.Entry> send(Path pinPath) throws InterruptedException {
@@ -39,7 +44,8 @@ public final class ReloadSignal {
                     + " ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Note the last reload's number, to wait for a later reload. One that is running may have read the old file.
+        // Remember the latest reload number, and wait for a higher one. A reload in progress may have read the old
+        // file.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(pid);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

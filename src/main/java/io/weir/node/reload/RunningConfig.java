@@ -16,7 +16,7 @@ import java.util.Optional;
 /** A running node's configuration, as seen by another process. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** The placeholder for each secret that the admin API hides. The configuration parser needs some value. */
+    /** Stands in for the secrets that the admin API hides, so that the configuration can still be parsed. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {

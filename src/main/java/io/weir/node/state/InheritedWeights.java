@@ -37,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guesses the targets' state from the pinned Maglev tables, after an upgrade from a version that wrote no state file.
+ * Guesses the targets' state from the pinned Maglev tables, after an upgrade from a version without a state file.
  *
- * <p>A target that is in a table counts as healthy. Any other target was out of service, and gets one health check. If
- * the check fails, the target counts as unhealthy. Otherwise it counts as drained, although the real cause may have
- * been a health override or an open circuit breaker.
+ * <p>Targets in a table count as healthy. Every other target gets one health check, and counts as unhealthy if it
+ * fails. If it passes, Weir assumes that it was drained, although a health override or open circuit breaker is also
+ * possible.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 

@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether this process may restore a state file with the header {@code earlier}. It may after a reboot, or if
-         * it took over a pinned data path. Otherwise the header must name the same configuration file.
+         * Whether a state file with the given header may be restored. True if the host has rebooted, if this process
+         * took over a pinned data path, or if the header names the current configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

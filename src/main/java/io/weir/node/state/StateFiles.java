@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state files that would override a new configuration. They need not exist. The node-id file is not included,
- * because removing it would make the peers report a dead node.
+ * The state files that must be removed so that they do not override a new configuration. They need not exist. The
+ * node-id file is not included, because without it the peers would report a dead node.
  *
- * @param revisions the configuration revision files, in removal order. References to the running revision come first,
+ * @param revisions the configuration revision files, in removal order. Files that refer to a revision come first,
  *     because a dangling reference prevents the node from starting
  * @param services the files for access lists, discovered targets, drains and standby
  * @param roles the file with the VRRP roles that keepalived last reported

@@ -37,7 +37,7 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** How long an operator's command waits for the state files to be written. The command is already in effect. */
+    /** After an operator's command takes effect, it waits at most this long for the state files to be written. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     /** The pause after a write, as a multiple of the write's duration. Writes are slow with many targets. */
@@ -113,7 +113,7 @@ public final class StateStore implements AutoCloseable {
         Set<String> checked = State.checkedProxies(desired);
         inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // Discard the saved "healthy" results, unless this process took over a running data path.
+        // Keep the saved "healthy" results only if this process took over a running data path.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -161,12 +161,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        if (state != observedState) { // rebuild only after a change, because this visits every target
+        if (state != observedState) { // observations() visits every target, so call it only after a change
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write this file last. Older Weir versions stored the drains in it, so overwriting it first could lose them in
-        // a crash.
+        // Write the observations after the decisions. Older Weir versions kept drains in the observations file, so with
+        // the opposite order a crash could lose the drains.
         observations.write(observed);
     }
 

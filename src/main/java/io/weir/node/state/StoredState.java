@@ -73,7 +73,7 @@ record StoredState(
         return stored;
     }
 
-    /** Extracts the state that a reboot makes stale: health check results and recovery times. */
+    /** Extracts the health check results and recovery times. These are valid only until a reboot. */
     static StoredState observations(State state) {
         StoredState stored = empty();
         stored.health.putAll(state.checks().own());

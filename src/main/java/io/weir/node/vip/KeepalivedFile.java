@@ -85,7 +85,7 @@ public final class KeepalivedFile {
         return fifos;
     }
 
-    /** Returns the interface of each VIP, except for VIPs that are on a macvlan that keepalived creates (use_vmac). */
+    /** Returns the interface of each VIP. Omits the VIPs on keepalived's macvlan devices (use_vmac). */
     public Map<IpAddress, String> devices() {
         Map<IpAddress, String> found = new LinkedHashMap<>();
         instances.forEach((address, instance) -> {

@@ -49,7 +49,8 @@ final class NotifyFifo implements AutoCloseable {
 
     /**
      * @param lines receives each line, on the reader's thread
-     * @param onPoll called every second, with true if the FIFO cannot be read; must not throw
+     * @param onPoll a callback that runs every second and must not throw. Its argument is true if the FIFO is
+     *     unreadable
      */
     NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> onPoll) {
         this.path = path;
@@ -157,7 +158,7 @@ final class NotifyFifo implements AutoCloseable {
         return trouble;
     }
 
-    /** Waits for the tasks without interrupting them, because the reader may be saving a VRRP role to disk. */
+    /** Closes the FIFO and waits for the background tasks. An interrupt could abort the saving of a VRRP role. */
     @Override
     public void close() {
         isClosed = true;

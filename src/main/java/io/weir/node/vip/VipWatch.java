@@ -37,7 +37,7 @@ public final class VipWatch implements AutoCloseable {
     private static final Pattern REPORT =
             Pattern.compile("(INSTANCE|GROUP) \"([^\"]{1,64})\" ([A-Z_]{1,32})( -?[0-9]{1,5})?");
 
-    /** A cap on the tracked VRRP instances, because any writer to the FIFO can invent new ones. */
+    /** The maximum number of VRRP instances to track. Any writer to keepalived's FIFO could report fake ones. */
     private static final int MAX_INSTANCES = 256;
 
     private final LineFile record;
@@ -116,7 +116,7 @@ public final class VipWatch implements AutoCloseable {
         return roles;
     }
 
-    /** Returns why keepalived's role reports do not reach this node; empty if no problem is known. */
+    /** Returns an error message if this node is not receiving keepalived's role reports. */
     public Optional<String> trouble() {
         return fifo.flatMap(NotifyFifo::trouble).or(() -> missingReports.filter(_ -> !isReported));
     }
@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * Forgets all other VRRP instances when keepalived restarts, because they may no longer be configured. keepalived
-     * reports the existing instances again.
+     * After a keepalived restart, forgets every VRRP instance except the given one. keepalived will report those that
+     * are still configured.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {

@@ -57,7 +57,7 @@ public record Diagnosis(
         return meaning(failure, proxy, SEE_EXPLAIN);
     }
 
-    /** @param sourceHint a suffix for the full NAT message that tells the operator how to find the source address */
+    /** @param sourceHint tells the operator how to find the NAT source address; used only in full NAT mode */
     private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
@@ -102,8 +102,8 @@ public record Diagnosis(
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // Guess the client's incoming interface, because a listener without a VIP matches by interface. Assume
-        // symmetric routing, so prefer the interface that leads to the client.
+        // Assume that the client's packets arrive on the interface with the route to the client. The interface matters
+        // because it selects listeners without a VIP.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

@@ -130,8 +130,7 @@ final class Explainer {
     }
 
     /**
-     * Whether the connection would certainly be refused. If several targets could be chosen, the reason must apply to
-     * all of them. The client's rate limit is one such reason.
+     * Whether the connection would be refused no matter which target is chosen, for example by the client's rate limit.
      */
     private boolean isRefused() {
         boolean isOneOfSeveral = prediction.slots().size() > 1 && !isChosenByClient();

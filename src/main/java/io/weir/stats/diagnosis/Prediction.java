@@ -43,10 +43,10 @@ public record Prediction(
 
     public record Hop(IpAddress address, String interfaceName) {}
 
-    /** The connection's entry in the flow table. {@code owner} is the peer that owns it; empty for this node. */
+    /** The connection's entry in the flow table. The owner is a peer, or empty if this node owns the flow. */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of a connection that has ended. The prediction then applies to a new connection from its port. */
+        /** The connection has ended. "weir explain" then describes a new connection from the same client port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

@@ -52,7 +52,7 @@ class MonotonicCountsTest {
         assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
     }
 
-    /** Counters are kept for at most 16,384 removed targets. This test removes more, to force an eviction. */
+    /** Forces an eviction by removing more targets than the metrics can remember. */
     @Test
     void counters_of_auto_discovered_targets_are_evicted_before_counters_of_configured_targets() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));

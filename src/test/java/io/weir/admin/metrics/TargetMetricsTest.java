@@ -39,7 +39,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     @Test
-    void the_traffic_of_a_target_that_two_proxies_share_is_reported_separately_for_each_proxy() {
+    void the_traffic_of_a_shared_target_is_reported_per_proxy() {
         assertThat(traffic("lb_backend_packets_total", "web", "forward")).isEqualTo(6);
         assertThat(traffic("lb_backend_packets_total", "guarded", "reverse")).isEqualTo(2);
         assertThat(traffic("lb_backend_bytes_total", "web", "reverse")).isEqualTo(300);
@@ -117,8 +117,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     /**
-     * Asserts that a histogram has two samples. The first is greater than {@code above} and at most {@code atMost}. The
-     * second is greater than {@code atMost}.
+     * Asserts that a histogram has two samples: one in the bucket {@code (above, atMost]}, and one in a higher bucket.
      */
     private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
         Exposition text = read();

@@ -29,7 +29,7 @@ class AdminApiTest {
     }
 
     @Test
-    void status_reports_the_nodes_state() {
+    void the_status_endpoint_reports_the_state_of_the_node() {
         JsonNode status = Rig.json(rig.get("/api/v1/status"));
 
         assertThat(status.path("running").asBoolean()).isTrue();

@@ -128,7 +128,10 @@ class EventsTest {
         assertThat(rig.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
-    /** Each force() call causes a health event and a weight event. The list of recent events omits weight events. */
+    /**
+     * The test waits for two weight events, but expects two health events in the list. Each force() call causes both
+     * kinds, and the list omits weight events.
+     */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {

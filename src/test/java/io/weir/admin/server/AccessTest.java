@@ -119,7 +119,7 @@ class AccessTest {
     }
 
     @Test
-    void a_reload_applies_a_new_key_file_but_keeps_the_old_key_if_the_file_is_invalid() throws IOException {
+    void a_reload_applies_a_new_api_key_file_only_if_it_is_valid() throws IOException {
         Path key = file("key", "the-first-key\n");
         AdminApi settings = settings(Optional.empty(), Optional.of(key), Optional.empty(), List.of());
         try (Rig rig = new Rig(settings)) {

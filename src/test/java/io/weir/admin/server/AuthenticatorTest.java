@@ -110,7 +110,7 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void only_listed_origins_and_the_dashboard_may_write_if_no_api_key_is_configured(
+    void without_an_api_key_only_the_dashboard_and_listed_origins_may_write(
             String allowed, String origin, Access access, String answer) {
         assertThat(answer(callers(Optional.empty(), allowed), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(answer);

@@ -168,7 +168,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_warns_if_the_run_command_would_refuse_a_valid_file() {
+    void weir_check_warns_about_a_valid_file_that_weir_run_would_refuse() {
         assertThat(run("check", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .startsWith("refused.edn is valid: ")
@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_reports_a_fatal_problem_as_an_error_and_not_also_as_a_warning() {
+    void the_check_command_does_not_repeat_an_error_as_a_warning() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_accepts_an_invalid_configuration_file_only_if_it_sets_a_custom_pin_path() {
+    void detach_tolerates_configuration_errors_only_with_a_custom_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();
@@ -280,7 +280,7 @@ class CliTest {
     }
 
     @Test
-    void status_prints_aligned_tables_and_lists_interfaces_only_if_verbose() {
+    void the_status_command_lists_interfaces_only_in_verbose_mode() {
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("LISTENER").doesNotContain("INTERFACE");
         assertThat(run("status", "-v", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);

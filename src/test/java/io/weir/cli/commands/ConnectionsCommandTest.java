@@ -30,7 +30,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void raising_the_row_limit_keeps_the_first_rows_and_lists_no_connection_twice() {
+    void a_higher_row_limit_extends_the_connection_list_without_duplicates() {
         rig.flows.add(6_500);
         assertThat(run("connections")).isEqualTo(ExitCode.DONE);
         List<String> shortList = out.toString().lines().limit(1 + 1_000).toList();
@@ -71,7 +71,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_delete_option_does_not_ask_for_confirmation_if_the_yes_option_is_given() throws IOException {
+    void the_yes_option_deletes_connections_without_confirmation() throws IOException {
         rig.flows.add(30);
 
         assertThat(run("connections", "--delete", "--client", "198.51.100.1", "--yes"))
@@ -89,7 +89,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n", "no", "yesterday"})
-    void the_delete_option_ends_no_connection_unless_the_user_confirms(String answer) {
+    void deleting_connections_requires_confirmation(String answer) {
         rig.flows.add(30);
         services.answer = Optional.of(answer);
 

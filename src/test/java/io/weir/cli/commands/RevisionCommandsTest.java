@@ -175,7 +175,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void the_if_needed_option_ignores_an_error_only_if_the_change_is_already_in_effect(String command, int exitCode) {
+    void the_if_needed_option_tolerates_only_changes_that_are_already_in_effect(String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);

@@ -92,7 +92,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void a_node_in_nat_mode_cannot_be_its_own_backend_if_it_has_a_peer(String own, String error) {
+    void a_node_of_an_ha_pair_cannot_be_its_own_backend_in_nat_mode(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -142,8 +142,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void joining_a_cluster_suggests_the_backend_command_only_if_the_cluster_uses_dsr(
-            String options, boolean isMentioned) {
+    void backend_setup_advice_is_printed_only_when_joining_a_dsr_cluster(String options, boolean isMentioned) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));

@@ -112,7 +112,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void a_joining_node_gets_its_own_source_address_even_if_the_configuration_has_no_comments() {
+    void joining_a_cluster_sets_the_source_address_without_relying_on_config_comments() {
         assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSources("10.9.0.2");

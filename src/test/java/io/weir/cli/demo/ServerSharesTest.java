@@ -41,7 +41,7 @@ class ServerSharesTest {
     }
 
     @Test
-    void the_demo_fails_if_its_traffic_counts_name_an_unknown_server() {
+    void the_demo_fails_if_its_results_contain_an_unknown_server() {
         assertThatThrownBy(() -> ServerShares.parse(List.of("refused 10"), WEIGHTS))
                 .isInstanceOf(DemoFailure.class)
                 .hasMessageContaining("refused 10");

@@ -101,8 +101,8 @@ class DoctorBackendsTest {
     }
 
     /**
-     * Doctor must report unreachable backends. It must also report a backend that replies through this host, because
-     * replies must go through the VRRP master.
+     * Expects two kinds of problem: unreachable backends, and a backend that replies through this host instead of the
+     * VRRP master.
      */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {

@@ -84,7 +84,7 @@ class HostChecksTest {
                 .getFirst();
     }
 
-    /** Doctor reports a NIC that is down at level PROBLEM, and large receive offload (LRO) at level WARNING. */
+    /** A NIC without a carrier is a PROBLEM. Large receive offload (LRO) is only a WARNING. */
     @ParameterizedTest
     @CsvSource({
         "false, false, PROBLEM, no carrier",

@@ -56,7 +56,7 @@ class KeepalivedHostChecksTest {
     }
 
     @Test
-    void doctor_warns_if_a_tool_that_is_needed_to_announce_a_vip_is_not_installed() throws IOException {
+    void doctor_warns_about_a_missing_vip_announcement_tool() throws IOException {
         Desired desired = ConfigFile.load(write("weir.edn", """
                 {:proxies [{:name "a" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}}

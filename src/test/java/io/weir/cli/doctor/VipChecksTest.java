@@ -102,7 +102,7 @@ class VipChecksTest {
     }
 
     @Test
-    void doctor_reports_what_is_missing_if_keepalived_is_still_configured_for_haproxy() throws IOException {
+    void doctor_reports_missing_weir_settings_in_a_keepalived_file_written_for_haproxy() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }

@@ -105,7 +105,7 @@ class RoomCheckTest {
 
     @Tag("slow")
     @Test
-    void exceeding_the_bpf_map_size_is_only_a_warning_if_the_needed_size_depends_on_dns_results() throws IOException {
+    void a_possible_bpf_map_overflow_is_only_a_warning_if_it_depends_on_dns_results() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
                         .warnings())
                 .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));

@@ -184,7 +184,7 @@ class TypedFilesTest {
     }
 
     @Test
-    void an_api_key_that_is_mistakenly_given_as_a_file_name_does_not_appear_in_the_error() throws IOException {
+    void the_error_does_not_leak_an_api_key_entered_as_a_file_name() throws IOException {
         Path config = config(":admin-api {:enabled true :api-key-file \"s3cret-key-0123\"}");
 
         assertThat(String.join("\n", missingOnHost(config)))

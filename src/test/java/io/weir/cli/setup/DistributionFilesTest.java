@@ -41,7 +41,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void on_a_failover_pair_the_networkd_drop_in_neither_adds_nor_removes_the_vips() throws IOException {
+    void on_a_failover_pair_networkd_is_configured_to_leave_the_vips_alone() throws IOException {
         write(DROP_IN, "[Address]\nAddress=192.0.2.80/32\n");
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("interface lo\n192.0.2.80/32 dev lo");
@@ -51,7 +51,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void setup_writes_no_networkd_drop_in_for_an_interface_that_is_commented_out_in_keepalived_conf() {
+    void commented_out_interfaces_in_keepalived_conf_get_no_networkd_drop_in() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("""
                 vrrp_instance clients {

@@ -47,7 +47,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_keeps_counting_the_connections_of_a_peer_for_ten_seconds_after_the_peer_dies() {
+    void a_drain_counts_the_connections_of_a_dead_peer_for_ten_more_seconds() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -79,7 +79,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_counts_the_connections_of_a_peer_for_40_seconds_after_its_clean_shutdown() {
+    void a_drain_keeps_counting_a_peers_connections_for_40_seconds_after_the_peer_shuts_down() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.left(PEER, at(1_000));
@@ -126,8 +126,7 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // The node restores a saved drain at startup. A peer then cancels the drain. The cancellation must take effect
-        // despite its very old timestamp.
+        // The peer's cancellation has a very old timestamp, but must still override the restored drain.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

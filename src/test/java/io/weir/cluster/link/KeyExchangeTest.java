@@ -61,8 +61,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * Protocol version 1 has no forward secrecy, so a recorded session can be decrypted. This test shows that the
-     * decryption code of the forward secrecy test works.
+     * The positive control for the forward secrecy test. Protocol version 1 has no forward secrecy, so the same
+     * decryption attempt must succeed here.
      */
     @Test
     void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
@@ -98,7 +98,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_handshake_with_the_right_key_id_but_a_wrong_key_causes_no_public_key_operation() {
+    void a_handshake_with_a_wrong_key_is_refused_before_any_public_key_operation() {
         byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
         byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));

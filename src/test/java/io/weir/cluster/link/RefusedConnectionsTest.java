@@ -66,7 +66,7 @@ class RefusedConnectionsTest extends LinksFixture {
     }
 
     @Test
-    void a_connection_that_closes_before_the_node_starts_accepting_is_not_counted_as_refused() throws IOException {
+    void a_connection_abandoned_during_node_startup_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),

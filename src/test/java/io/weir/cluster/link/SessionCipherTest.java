@@ -43,7 +43,8 @@ class SessionCipherTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 8174, 8175, 8191, 8192, 65_537, 1 << 20})
-    void frames_of_any_size_match_the_output_of_javas_cipher(int length) throws GeneralSecurityException {
+    void encrypting_a_frame_of_any_size_gives_the_same_bytes_as_the_jdk_cipher(int length)
+            throws GeneralSecurityException {
         byte[] content = content(length);
         SessionCipher sender = new SessionCipher(KEY);
         SessionCipher receiver = new SessionCipher(KEY);

@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void differing_initial_access_lists_are_a_conflict_only_until_the_configuration_is_changed() {
+    void a_new_revision_resolves_a_conflict_between_the_initial_access_lists_of_two_nodes() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -85,7 +85,7 @@ class HistoryTest {
      * from an older Weir version that stores only the text.
      */
     @Test
-    void two_initial_revisions_do_not_conflict_just_because_one_omits_the_access_lists() {
+    void missing_access_lists_cause_no_conflict_between_initial_revisions() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -105,7 +105,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_revision_that_branches_off_a_very_old_revision_is_still_reported_as_lost() {
+    void a_conflicting_revision_is_reported_even_if_its_parent_is_very_old() {
         // The conflicting revision "other" branches off revision 1. Revisions 2 to 10 have been pruned from the
         // history.
         List<Header> chain = chain(210);
@@ -116,7 +116,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_resolved_conflict_between_the_initial_configurations_of_two_nodes_is_not_reported_again() {
+    void a_conflict_between_initial_configurations_is_not_reported_again_once_resolved() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

@@ -37,8 +37,8 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Collect the affected ports from the "bind" and "listen" lines of the original file. The imported services are
-        // only a fallback, because the importer may have skipped a listener.
+        // Collect the affected ports from the original "bind" and "listen" lines. These lines are more reliable than
+        // the importer's output, which may lack a listener.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

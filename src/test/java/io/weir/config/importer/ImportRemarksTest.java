@@ -90,8 +90,8 @@ class ImportRemarksTest extends ImportFixture {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void an_import_is_flagged_as_a_breaking_change_if_it_loosens_access_rules_or_omits_a_service(
-            String input, String cause) throws Exception {
+    void an_import_reports_looser_access_rules_and_omitted_services_as_breaking_changes(String input, String cause)
+            throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
 

@@ -165,7 +165,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_on_idle_option_causes_a_warning_only_if_the_proxy_does_not_listen_on_tcp() {
+    void the_on_idle_option_causes_a_warning_for_a_udp_only_proxy() {
         assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
         assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
                 .singleElement()

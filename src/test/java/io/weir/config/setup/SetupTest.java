@@ -141,9 +141,9 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void repeating_the_setup_keeps_a_vip_in_the_list_of_addresses_to_add_at_startup() {
-        // The host already has the VIP 192.0.2.251, so the systemd service normally need not add it. The exception is a
-        // VIP that the service itself added. The argument of addressesToAdd() lists such addresses.
+    void rerunning_setup_keeps_the_vip_in_the_startup_address_list() {
+        // The host already has the VIP 192.0.2.251. It must be added at startup only if an earlier setup listed it.
+        // That earlier list is the argument of addressesToAdd().
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

@@ -9,7 +9,8 @@ class SizesTest {
 
     @ParameterizedTest
     @CsvSource({"1, 0, 256", "100000, 0, 9344", "100000, 100000, 14000", "1000000, 1000000, 140000"})
-    void at_the_connection_limit_ipv4_flows_fill_about_a_third_of_the_table(int connections, int shadows, int buckets) {
+    void the_flow_table_has_room_for_about_three_times_the_ipv4_connection_limit(
+            int connections, int shadows, int buckets) {
         assertThat(new Sizes(connections, false, shadows).buckets()).isEqualTo(buckets);
     }
 }

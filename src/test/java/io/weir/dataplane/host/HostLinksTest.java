@@ -45,7 +45,7 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_is_flagged_as_stripping_vlan_tags_only_if_it_strips_them_and_has_a_vlan_device() {
+    void vlan_stripping_is_flagged_only_for_nics_with_a_vlan_device() {
         // host(_ -> true) simulates a host whose NICs strip VLAN tags. CARD has a VLAN device, and PORT has none.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
@@ -53,7 +53,7 @@ class HostLinksTest {
     }
 
     @Test
-    void a_bond_and_its_members_are_flagged_as_stripping_vlan_tags_if_the_bond_has_a_vlan_device() {
+    void a_vlan_device_on_a_bond_marks_the_bond_and_its_members_as_stripping_tags() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

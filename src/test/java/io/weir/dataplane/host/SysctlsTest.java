@@ -24,9 +24,7 @@ class SysctlsTest {
         assertThat(Sysctls.root(mounted.resolve("absent"))).isEqualTo(OWN);
     }
 
-    /**
-     * If the host's /proc/sys/net is already mounted into the container, the error message must not suggest that mount.
-     */
+    /** The error must not suggest mounting the host's /proc/sys/net if it is mounted already. */
     @Test
     void the_error_suggests_a_volume_mount_only_for_a_read_only_sysctl_directory() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");

@@ -42,7 +42,7 @@ public final class AdoptedFlows {
                 EarlierFlow.Translation.NONE);
     }
 
-    /** Inserts flows into the flow table that is pinned in the directory {@code set}. */
+    /** Inserts flows into the flow table that is pinned in the given directory. */
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
         ObjectFiles files = new ObjectFiles(List.of("weir_order"), Map.of());

@@ -114,7 +114,7 @@ class MigrationTest {
     }
 
     @Test
-    void a_flow_table_that_the_new_version_reuses_is_not_copied() {
+    void migration_does_not_copy_a_reused_flow_table() {
         try (BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();

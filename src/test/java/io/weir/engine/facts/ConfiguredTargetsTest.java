@@ -63,7 +63,7 @@ class ConfiguredTargetsTest {
         return endpoint.address().low() & 255;
     }
 
-    /** Parses a configuration. Unchanged parts reuse the objects in {@code before}, as they do after an API call. */
+    /** Parses a configuration. Like an API call, it reuses the previous configuration's objects for unchanged parts. */
     private static Desired desired(String text, Desired before) {
         return new Desired(
                 Arrays.stream(text.strip().split("; "))

@@ -27,7 +27,7 @@ class SetWeightTest {
                 "test");
     }
 
-    /** A target with {@code :optional true} is accepted even if its host name does not resolve. */
+    /** The flag under test is {@code :optional true}, which allows a target's host name to be unresolvable. */
     @ParameterizedTest
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
     void changing_the_weight_of_one_target_keeps_the_optional_flag_of_another(

@@ -53,7 +53,7 @@ class SharedMapTest {
     }
 
     @Test
-    void changing_one_of_ten_thousand_map_entries_copies_fewer_than_a_hundred_entries() {
+    void changing_one_entry_copies_less_than_one_percent_of_a_large_map() {
         Map<Integer, String> all = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
             all.put(i, "same");

@@ -75,7 +75,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_newly_resolved_address_of_a_host_name_gets_no_traffic_before_its_first_health_check() {
+    void a_new_address_from_dns_gets_no_traffic_before_its_first_health_check() {
         names("10.0.0.1");
         rig.apply(CHECKED, "web: eth0 80 -> db.example:80");
         found(1, Status.HEALTHY, "");
@@ -104,10 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /**
-     * The option "reject" makes the proxy refuse connections when no target is healthy. Without this option, the proxy
-     * would fall back to the unchecked targets.
-     */
+    /** The proxy uses "reject", so that it does not fall back to unchecked targets while none is healthy. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
@@ -169,7 +166,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void the_alert_says_whether_all_targets_have_failed_or_this_host_cannot_reach_them(String whenNone) {
+    void the_alert_distinguishes_failed_targets_from_a_missing_local_route(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
         foundNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -187,7 +184,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_passed_local_check_restores_the_full_weight_despite_a_failure_report_from_a_peer() {
+    void a_successful_local_check_overrides_a_failure_report_from_a_peer() {
         healthy("web: eth0 80" + TWO);
 
         reported(1, false, 1);
@@ -230,7 +227,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_are_not_told_that_a_target_is_down_if_this_node_only_lacks_a_route_to_it() {
+    void a_missing_route_is_not_reported_to_peers_as_a_target_failure() {
         withBreaker();
 
         foundNoRoute(1);
@@ -242,7 +239,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_are_notified_when_a_circuit_breaker_opens_unless_health_checks_caused_it_to_open() {
+    void peers_are_not_notified_when_health_checks_open_a_circuit_breaker() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -255,7 +252,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_health_override_is_not_cleared_on_peers_when_this_node_removes_the_target() {
+    void peers_keep_a_health_override_when_this_node_removes_the_target() {
         healthy("web: eth0 80" + TWO);
 
         rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
@@ -280,7 +277,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void saved_target_health_is_not_lost_if_restoring_it_races_with_the_first_configuration() {
+    void restored_target_health_survives_a_race_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -105,7 +105,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_or_circuit_breaker_update_that_a_peer_repeats_is_not_applied_again() {
+    void duplicate_drain_and_circuit_breaker_updates_from_a_peer_are_ignored() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.pass(31_000);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -167,10 +167,7 @@ class ClusterUpdateTest {
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /**
-     * Discarding the peers' drains is a one-time action. It must not affect health reports, or drains that the engine
-     * receives afterwards.
-     */
+    /** The engine must keep the peers' health reports, and must accept drains that arrive later. */
     @Test
     void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
         rig.engine.report(drain(at(1, PEER), Optional.empty()));
@@ -255,7 +252,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_resent_by_a_peer_applies_to_a_target_that_was_removed_and_added_again() {
+    void a_peer_can_resend_a_drain_after_the_target_is_removed_and_added_again() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         rig.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");

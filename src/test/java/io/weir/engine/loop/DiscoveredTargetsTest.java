@@ -86,7 +86,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void traffic_fails_over_through_the_srv_priorities_in_order_and_then_to_the_backup_target() {
+    void failover_tries_each_srv_priority_before_the_backup_target() {
         apply(
                 ":health-check {} :default-target [{:srv \"a\"} {:ip \"10.0.0.9\" :port 80 :backup true}]",
                 member(4, 100, 0),
@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void traffic_stays_on_the_srv_backup_after_the_primary_recovers_if_failback_is_off() {
+    void without_failback_traffic_stays_on_the_srv_backup_after_the_primary_recovers() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 

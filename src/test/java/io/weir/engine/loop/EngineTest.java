@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void removing_a_proxy_detaches_a_program_that_was_attached_despite_an_attach_error() {
+    void removing_a_proxy_detaches_its_bpf_program_even_if_the_attach_call_reported_an_error() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;
@@ -217,7 +217,7 @@ class EngineTest {
     }
 
     @Test
-    void the_engine_queue_keeps_only_the_latest_interface_list_but_all_dns_results() {
+    void queued_interface_updates_are_replaced_but_queued_dns_results_are_merged() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.report(names("a.example", "192.0.2.1"));
         rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

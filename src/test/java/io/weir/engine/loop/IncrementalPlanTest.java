@@ -41,7 +41,7 @@ class IncrementalPlanTest {
     private static final List<String> LINKS = List.of("eth0=2 eth1=3", "eth0=2 eth1=4", "eth0=2", "eth1=3");
 
     @Test
-    void incrementally_computed_map_contents_equal_a_full_recomputation_after_each_random_change() {
+    void incremental_map_updates_match_a_full_recomputation() {
         Seed.times(20, random -> {
             Rig rig = new Rig();
             rig.dataplane.emptyGroups = true; // allow empty groups, because the test may drain all targets

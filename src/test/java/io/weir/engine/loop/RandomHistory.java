@@ -305,11 +305,10 @@ final class RandomHistory {
     }
 
     /**
-     * Returns the listener's key with the protocol set to TCP, so that TCP and UDP listeners on the same address and
-     * port get equal keys.
+     * Returns a listener key that ignores the protocol, by always setting it to TCP.
      *
-     * <p>The test ignores the protocol to avoid false errors: while a proxy changes from TCP to UDP, the old TCP
-     * listener is allowed to use the new routes.
+     * <p>This avoids false errors while a proxy changes from TCP to UDP, because the old TCP listener may then use the
+     * new routes.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

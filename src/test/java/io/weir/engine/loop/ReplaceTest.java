@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_refuses_a_nonexistent_interface_unless_it_was_already_configured() {
+    void a_reload_accepts_a_missing_interface_only_if_it_was_already_configured() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(rig.dataplane.takeWrites()).isEmpty();

@@ -59,7 +59,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_target_of_a_replicated_flow_survives_a_restart_and_is_removed_when_the_flow_ends() {
+    void a_restarted_node_keeps_the_target_of_a_replicated_flow_until_that_flow_ends() {
         storeReplica();
         rig.restart();
         start();

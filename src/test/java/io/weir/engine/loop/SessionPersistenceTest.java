@@ -40,7 +40,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void two_persistent_proxies_send_a_client_to_the_same_host_despite_different_target_ports() {
+    void session_persistence_picks_the_same_host_in_two_proxies_with_different_target_ports() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
@@ -55,7 +55,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void two_proxies_without_persistence_get_different_lookup_tables_if_their_target_ports_differ() {
+    void without_session_persistence_the_lookup_table_depends_on_the_target_ports() {
         rig.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }
@@ -72,7 +72,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void direct_server_return_uses_ipv6_targets_for_an_ipv4_vip_only_if_a_tunnel_is_configured() {
+    void direct_server_return_from_an_ipv4_vip_to_ipv6_targets_needs_a_tunnel() {
         Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
                 .with(ProxyOption.MODE, Mode.DSR);
         apply(direct);

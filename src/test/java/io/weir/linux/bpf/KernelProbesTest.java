@@ -46,7 +46,7 @@ class KernelProbesTest {
     }
 
     @Test
-    void the_probe_reports_tcx_support_exactly_if_the_kernel_btf_has_the_tcx_entry_type() throws IOException {
+    void the_probe_for_tcx_support_agrees_with_the_kernel_btf() throws IOException {
         String types = Files.readString(Path.of("/sys/kernel/btf/vmlinux"), StandardCharsets.ISO_8859_1);
         assertThat(BpfLink.hasTcx()).isEqualTo(types.contains("\0tcx_entry\0"));
     }

@@ -31,7 +31,7 @@ class KernelTypesTest {
             """);
 
     @Test
-    void co_re_relocations_give_the_same_results_with_the_minimal_btf_file_as_with_the_full_kernel_btf() {
+    void minimal_btf_and_full_kernel_btf_give_the_same_relocations() {
         int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
 
         assertThat(KernelTypes.FILE).isPresent();

@@ -201,8 +201,8 @@ class LibbpfTest {
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
                 BpfMap calls = object.map("calls").loaded()) {
-            // The kernel refuses "second", because its BPF_F_XDP_HAS_FRAGS flag differs from that of "first". All
-            // programs that share a tail call map must agree on this flag.
+            // The kernel refuses the second program, because its BPF_F_XDP_HAS_FRAGS flag differs from the first
+            // program's. All programs that share a tail call map must agree on this flag.
             assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
             first.putInto(calls, 0);
             assertThat(TestRun.packet(new byte[64]).on(first).action()).isEqualTo(3);

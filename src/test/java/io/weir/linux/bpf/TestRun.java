@@ -102,7 +102,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : room, repeat, bits);
     }
 
-    /** Runs the BPF program. Throws only if the system call fails, whatever value the program returns. */
+    /** Runs the BPF program. Throws only if the system call fails. The program's return value is not checked. */
     public Result on(BpfProgram program) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);

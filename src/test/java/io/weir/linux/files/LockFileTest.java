@@ -75,7 +75,7 @@ class LockFileTest {
     }
 
     @Test
-    void locking_succeeds_even_if_another_user_holds_a_read_lock_on_the_legacy_lock_file() throws IOException {
+    void another_user_cannot_block_weir_by_read_locking_the_legacy_lock_file() throws IOException {
         assertThat(other("65534", former, "read", 7)).isEqualTo("locked");
         try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
             assertThat(file.holder(7)).contains(ProcessHandle.current().pid());

@@ -138,7 +138,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void the_permissions_of_a_file_that_another_user_owns_are_not_tightened() throws IOException {
+    void tightening_permissions_skips_the_files_of_other_users() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
         Path own = Files.writeString(directory.resolve("own"), "");
         Path theirs = Files.writeString(directory.resolve("theirs"), "");

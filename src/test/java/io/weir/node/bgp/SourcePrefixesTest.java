@@ -59,7 +59,7 @@ class SourcePrefixesTest {
             :mode :full-nat | ''                   | does nothing without :bgp
             :mode :dsr      | :bgp {:enabled true} | does nothing without :mode :full-nat
             """)
-    void the_source_networks_setting_causes_a_warning_unless_bgp_and_full_nat_are_enabled(
+    void setting_source_networks_causes_a_warning_if_bgp_or_full_nat_is_off(
             String keys, String settings, String warning) {
         assertThat(read(keys, settings + " :source-networks [\"10.9.0.0/28\"]").warnings())
                 .singleElement()

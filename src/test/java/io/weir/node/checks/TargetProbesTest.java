@@ -114,7 +114,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_error_type_decides_whether_a_failed_health_check_counts_as_a_local_fault() throws Exception {
+    void a_health_check_failure_is_classified_by_its_error_type_and_not_by_its_message() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine);
         HealthTrack unhealthy =

@@ -24,10 +24,9 @@ class AddressHookTest {
 
     @Test
     @Timeout(120)
-    void moving_a_cloud_address_is_reported_once_and_only_after_the_hook_script_confirms_it(@TempDir Path directory)
+    void an_address_move_is_reported_exactly_once_after_the_hook_confirms_it(@TempDir Path directory)
             throws IOException, InterruptedException {
-        // Create a fake hook script that logs its argument. It fails until it is called with "take", the command that
-        // moves the address to this node.
+        // The fake hook script logs each command. It exits with an error until it has received the command "take".
         Path calls = Files.createFile(directory.resolve("calls"));
         Path script = Files.writeString(directory.resolve("hook"), "echo $1 >>%s; grep -q take %1$s".formatted(calls));
         Desired desired = ConfigFile.parse("""

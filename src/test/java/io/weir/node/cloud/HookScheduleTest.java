@@ -42,9 +42,7 @@ class HookScheduleTest {
         return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
-    /**
-     * Also checks that the master then polls the cloud at growing intervals, to verify that it still has the addresses.
-     */
+    /** After the move, the master polls the cloud at growing intervals to verify that it still has the addresses. */
     @Test
     void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");

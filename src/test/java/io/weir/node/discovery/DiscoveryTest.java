@@ -143,7 +143,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void an_srv_answer_with_too_many_targets_is_reported_and_the_previous_targets_are_kept() {
+    void an_oversized_srv_answer_is_reported_and_ignored() {
         dns.serve("1 5 80 a. 10.0.0.1");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
@@ -188,7 +188,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_file_that_appears_after_the_start_is_read_and_its_host_names_are_resolved() throws IOException {
+    void a_target_file_created_after_startup_is_read_and_resolved() throws IOException {
         dns.hosts.put("db.test", "10.0.0.9");
         try (Discovery discovery = discovery()) {
             assertThat(start(discovery, "{:file \"web\"}")).containsOnlyKeys("file:web");
@@ -302,7 +302,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void a_reload_reads_a_replaced_target_file_at_once_even_if_a_periodic_poll_is_in_progress() throws IOException {
+    void a_reload_rereads_the_target_file_even_during_a_periodic_poll() throws IOException {
         replace("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 

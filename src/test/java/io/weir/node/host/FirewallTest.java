@@ -107,7 +107,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void weir_does_not_report_forwarding_as_allowed_if_the_firewall_might_block_it(
+    void forwarding_is_reported_as_allowed_only_if_the_firewall_is_certain_to_accept_it(
             String policy, String result, String rule) throws Exception {
         NAMESPACES.in(
                 "lb",

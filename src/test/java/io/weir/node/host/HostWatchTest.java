@@ -116,7 +116,7 @@ class HostWatchTest {
     }
 
     @Test
-    void a_failed_read_of_the_interfaces_is_retried_even_if_the_network_does_not_change_again() throws Exception {
+    void reading_the_interfaces_is_retried_without_waiting_for_a_network_change() throws Exception {
         try (HostWatch _ = watch()) {
             view.failures.set(2);
             namespaces.in("lb", "ip link set front mtu 1400");

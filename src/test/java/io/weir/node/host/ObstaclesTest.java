@@ -119,7 +119,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void an_arp_ignore_setting_that_suppresses_arp_replies_for_the_vip_is_reported() throws IOException {
+    void a_problem_is_reported_if_arp_ignore_suppresses_arp_replies_for_the_vip() throws IOException {
         List<Service> web = List.of(new Service(WEB, Set.of(REMOTE)));
         Map<String, String> ignoring = Map.of("ipv4/conf/all/arp_ignore", "0", "ipv4/conf/eth0/arp_ignore", "1");
         assertThat(host(ignoring).of(web, Map.of(), _ -> true))
@@ -133,7 +133,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void firewall_advice_names_the_port_or_protocol_to_open_for_cluster_vrrp_and_bfd_traffic() throws Exception {
+    void firewall_advice_explains_how_to_allow_cluster_traffic_and_vrrp_and_bfd() throws Exception {
         assertThat(adviceIfInputIsDroppedIn("firewalld"))
                 .containsExactly(
                         "firewalld drops connections from peers: firewall-cmd --permanent --add-port=7946/tcp && firewall-cmd --reload",

@@ -37,7 +37,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void a_node_stays_ready_after_its_initial_sync_even_across_a_process_restart() {
+    void a_synchronized_node_stays_ready_across_a_process_restart() {
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             outOfSync = Optional.empty();

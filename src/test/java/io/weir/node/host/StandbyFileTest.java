@@ -25,7 +25,7 @@ class StandbyFileTest {
     }
 
     @Test
-    void leaving_standby_mode_also_works_if_standby_was_set_only_until_the_next_reboot() throws IOException {
+    void temporary_standby_can_be_turned_off_without_a_reboot() throws IOException {
         file().setUntilReboot();
         assertThat(file().exists()).isTrue();
 

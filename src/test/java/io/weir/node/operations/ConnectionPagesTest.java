@@ -158,8 +158,7 @@ class ConnectionPagesTest {
 
     @Test
     void pages_of_connections_omit_flows_that_have_timed_out() {
-        // Mark 96 of 100 flows as timed out. That is enough to fill the 8-entry paging buffer with timed-out flows
-        // only.
+        // Mark 96 of 100 flows as timed out, so that some batches of 8 flows contain no live flow.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
                 (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));
@@ -169,7 +168,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void listing_connections_again_includes_those_that_opened_since_the_previous_listing() {
+    void a_second_listing_includes_newly_opened_connections() {
         track(IntStream.of(1, 2, 3, 5));
         after(1, 1);
         track(IntStream.of(4));
@@ -178,7 +177,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void paging_through_connections_does_not_reuse_the_stale_cache_of_an_abandoned_listing() {
+    void requesting_the_first_page_again_refreshes_the_cached_list_of_connections() {
         track(IntStream.of(1, 2, 3, 5));
         after(0, 2);
         track(IntStream.of(4));
@@ -188,7 +187,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void paging_needs_only_two_flow_table_scans_in_total_even_if_each_page_is_requested_twice() {
+    void reading_every_page_twice_needs_only_two_flow_table_scans() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

@@ -94,7 +94,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_that_names_no_proxy_applies_to_all_proxies_and_can_time_out() throws Exception {
+    void draining_a_target_in_all_proxies_reports_a_timeout_for_each_proxy() throws Exception {
         List<DrainReport> ended = loadBalancer
                 .drains()
                 .start(Optional.empty(), FIRST, Optional.of(Duration.ofMillis(1)))

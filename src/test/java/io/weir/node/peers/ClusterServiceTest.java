@@ -49,8 +49,8 @@ class ClusterServiceTest {
                 ClusterService other = node(2, "lb")) {
             one.membership().start();
             other.membership().start();
-            // The cluster must exclude one of the two nodes, because they have the same name. Accept either node: they
-            // start almost together, so their random IDs decide.
+            // The two nodes have the same name, so the cluster must exclude one. It may be either node, because random
+            // IDs break the tie when nodes start together.
             Await.until(
                     "one node is excluded", () -> excluded(one, other).findAny().isPresent());
             assertThat(excluded(one, other).map(ClusterService::behind))
@@ -64,8 +64,8 @@ class ClusterServiceTest {
     /** Until the seed node answers, the joining node must not become ready, and its sync command must not succeed. */
     @Test
     void a_joining_node_waits_for_a_slow_seed_node() {
-        // The node "slow" opens its port here, but is started later. Until then, it accepts TCP connections without
-        // answering the cluster handshake.
+        // lb-2 opens its port here, but is started later. Until then, it accepts TCP connections without answering the
+        // cluster handshake.
         try (Engine engine = engine();
                 ClusterService joining = node(1, "lb-1");
                 ClusterService slow = node(2, "lb-2")) {

@@ -56,8 +56,8 @@ class FlowEventAdapterTest {
     }
 
     /**
-     * Flow events include the target's IPv6 zone (%eth0), but the BPF flow table does not. A node replicates flows from
-     * both sources. If it kept the zone, peers would get two different records for one flow.
+     * Replication reads flows from events and from the BPF flow table. Only the events include the target's IPv6 zone
+     * (%eth0). Keeping the zone would give peers two different records for one flow.
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
@@ -122,7 +122,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void peers_are_told_the_idle_time_of_a_connection_that_is_reset_for_inactivity() {
+    void an_idle_reset_is_reported_to_peers_with_the_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(

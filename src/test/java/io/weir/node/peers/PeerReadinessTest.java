@@ -37,7 +37,7 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
-    /** Also checks that a peer with missing connections is not reported if it is out of service. */
+    /** Peers that are out of service must be ignored. */
     @Test
     void a_node_detects_which_peer_is_missing_replicated_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));

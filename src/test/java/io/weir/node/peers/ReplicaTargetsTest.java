@@ -65,7 +65,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void the_target_of_a_replicated_flow_is_added_to_the_map_only_if_this_node_can_forward_the_flow(
+    void only_targets_of_forwardable_replicated_flows_are_added_to_the_target_map(
             Protocol protocol, String proxy, String address, int port, String expected) {
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);

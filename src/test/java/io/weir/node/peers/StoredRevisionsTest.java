@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_access_list_missing_from_the_stored_configuration_is_read_from_its_file_or_the_cache() throws IOException {
+    void an_access_list_is_read_from_its_file_or_the_cache_if_no_copy_is_embedded() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -174,10 +174,7 @@ class StoredRevisionsTest {
         }
     }
 
-    /**
-     * Also checks that a process restart without a reboot succeeds, and keeps the configuration revision that was
-     * running.
-     */
+    /** A restart of only the process must still succeed, and must keep the running configuration revision. */
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
@@ -192,11 +189,9 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_detects_lost_configuration_revisions_even_if_the_file_naming_the_active_one_is_empty()
-            throws IOException {
+    void startup_detects_lost_revisions_even_if_the_marker_file_is_empty() throws IOException {
         Revision running = runWithList();
-        // Empty the marker file "running". Its mere existence tells the node that stored configuration revisions should
-        // exist.
+        // Truncate the file that names the active revision. Even an empty file makes the node expect stored revisions.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

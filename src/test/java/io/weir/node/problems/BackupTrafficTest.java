@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void the_warning_about_traffic_on_a_vrrp_backup_ends_ten_seconds_after_the_traffic_stops() {
+    void a_vrrp_backup_clears_its_traffic_warning_after_ten_idle_seconds() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -88,7 +88,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_master_of_any_vrrp_instance_does_not_warn_about_traffic_to_a_VIP_outside_its_subnets() {
+    void traffic_to_an_off_link_VIP_causes_no_warning_if_the_node_is_master_of_one_vrrp_instance() {
         // Make the node the master of one of two VRRP instances. A VIP outside the local subnets may then be routed
         // here on purpose, so only the on-link VIP must cause a warning.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));

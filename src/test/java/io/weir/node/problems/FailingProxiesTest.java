@@ -75,7 +75,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_successful_connection_suppresses_the_alert_for_its_proxy_for_thirty_seconds() {
+    void one_successful_connection_silences_the_proxy_alert_for_thirty_seconds() {
         at(0);
         fail(3, Failure.REFUSED, 1);
         counts.connect(WEB + 1, 1, 1, 0);
@@ -114,7 +114,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void a_proxy_with_a_port_range_raises_an_alert_for_unanswered_connections_but_not_for_refused_ones() {
+    void on_a_port_range_unanswered_connections_raise_an_alert_but_refusals_do_not() {
         port = "\"10000-10100\"";
         at(0);
         fail(100, Failure.REFUSED, 1);
@@ -142,7 +142,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void connection_failures_do_not_count_towards_an_alert_while_the_proxy_has_no_usable_target() {
+    void connection_failures_raise_no_alert_if_all_targets_are_out_of_service() {
         at(0);
         weight = new Reason.Excluded(Exclusion.DRAINED, true);
         fail(3, Failure.REFUSED, 1);
@@ -183,7 +183,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void the_connection_failure_alert_stays_when_the_host_loses_an_address_other_than_the_VIP() {
+    void losing_an_unrelated_address_does_not_clear_the_connection_failure_alert() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
         at(0);
         fail(3, Failure.REFUSED, 1);

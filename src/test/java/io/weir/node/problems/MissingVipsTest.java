@@ -74,7 +74,7 @@ class MissingVipsTest {
      * A routed VIP lies outside the host's subnets. Routers deliver its traffic even if no interface has the address.
      */
     @Test
-    void a_routed_VIP_is_not_reported_as_lost_when_it_is_removed_from_the_loopback_interface() {
+    void removing_a_routed_VIP_from_the_loopback_interface_raises_no_alarm() {
         HostAddresses host = host(VIP);
         Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
         poll(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
@@ -128,7 +128,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_reports_a_VIP_as_missing_if_no_host_holds_the_VIP() {
+    void without_vrrp_a_VIP_is_reported_as_missing_if_no_host_has_it() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);

@@ -124,10 +124,7 @@ class RebalanceStopTest extends RebalanceFixture {
         }
     }
 
-    /**
-     * Also checks that the target status shows the first rebalance, and that this rebalance ends when the API client
-     * disconnects.
-     */
+    /** Also checks that a rebalance appears in the target status, and ends when its API client disconnects. */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
         open(500, 500, 0);

@@ -165,7 +165,7 @@ class RebalanceTest extends RebalanceFixture {
     }
 
     @Test
-    void a_rebalance_plan_has_a_warning_if_a_failover_pair_does_not_replicate_its_connections() {
+    void a_rebalance_plan_warns_if_a_failover_pair_has_no_connection_sync() {
         assertThat(plan().notes()).singleElement().asString().startsWith("without :sync-conntrack");
         rig.vips = Map.of();
         assertThat(plan().notes()).isEmpty();

@@ -17,7 +17,7 @@ class ConfigSourceTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_config_file_that_is_a_pipe_without_a_writer_is_refused_without_blocking() throws Exception {
+    void a_fifo_as_the_config_file_is_refused_without_blocking() throws Exception {
         Path pipe = directory.resolve("weir.edn");
         new ProcessBuilder("mkfifo", pipe.toString()).inheritIO().start().waitFor();
         Path link = Files.createSymbolicLink(directory.resolve("link.edn"), pipe);

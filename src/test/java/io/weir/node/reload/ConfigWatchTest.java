@@ -78,7 +78,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void a_deleted_and_recreated_configuration_file_is_reported_only_after_it_is_fully_written() throws Exception {
+    void a_recreated_configuration_file_is_reported_once_it_is_fully_written() throws Exception {
         watch(file);
         Files.delete(file);
         try (var writer = Files.newBufferedWriter(file)) {
@@ -88,7 +88,7 @@ class ConfigWatchTest {
     }
 
     @Test
-    void rewriting_the_same_content_or_writing_another_file_is_not_reported_as_a_change() throws Exception {
+    void only_new_content_in_the_watched_file_is_reported_as_a_change() throws Exception {
         watch(file);
         Files.writeString(file, "first");
         Files.writeString(file.resolveSibling("weir.edn.bak"), "other");
@@ -98,7 +98,7 @@ class ConfigWatchTest {
 
     /** Simulates how Kubernetes updates a ConfigMap volume: it atomically replaces a symlink to the directory. */
     @Test
-    void replacing_a_symlink_in_the_path_of_the_configuration_file_is_reported_as_a_change() throws Exception {
+    void swapping_a_directory_symlink_counts_as_a_configuration_change() throws Exception {
         Path volume = Files.createDirectory(file.resolveSibling("volume"));
         version(volume, "..1", "one");
         Files.createSymbolicLink(volume.resolve("..data"), Path.of("..1"));

@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void a_reload_is_not_forecast_for_a_configuration_file_that_the_node_will_not_use() throws IOException {
+    void reload_errors_are_predicted_only_for_a_file_that_the_node_will_load() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");

@@ -238,8 +238,8 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // The saved drain is discarded only if all three conditions hold: the configuration path differs, there are no
-        // pinned BPF maps, and the host has not rebooted.
+        // The node discards the saved drain in only one case: it starts with another configuration file, in the same
+        // boot, and without pinned BPF maps.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));
@@ -319,7 +319,7 @@ class StateStoreTest {
     }
 
     @Test
-    void target_state_is_inferred_from_the_bpf_maps_if_the_previous_version_left_no_state_files() throws IOException {
+    void target_state_is_recovered_from_the_bpf_maps_if_there_are_no_state_files() throws IOException {
         try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             int port = alive.getLocalPort();
             Node earlier = new Node(RESTART, ten(CHECKED, port));

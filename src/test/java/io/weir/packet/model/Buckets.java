@@ -17,8 +17,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. A limit on connection attempts is charged here. A limit on completed
-     * handshakes is charged later, in {@link #completes}.
+     * Whether the rate limit allows a new flow. If the limit counts attempts, this method takes a token. If it counts
+     * handshakes, {@link #completes} takes the token later.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {

@@ -85,9 +85,8 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds. Avoids exactly one second, which is the age limit for counting a
-     * target's RST as a failure. At that boundary the kernel and the model could disagree, because only the kernel's
-     * clock keeps running.
+     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST counts as a failure only
+     * up to that age. The kernel and the model could disagree at this boundary, because the model's clock is frozen.
      */
     private int age() {
         int seconds = random.nextInt(20);

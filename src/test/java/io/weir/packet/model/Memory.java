@@ -84,7 +84,7 @@ final class Memory {
         return table.ofTarget(flow.answer(), Flow.HALF_OPEN, now) != null;
     }
 
-    /** Whether the flow's client address and port already have a connection to the same target via another VIP. */
+    /** Whether the client is already connected to this target from the same port, through another VIP. */
     boolean isTaken(Flow flow) {
         Flow standing = table.ofTarget(flow.answer(), Flow.CONFIRMED, now);
         return standing != null && standing.state == State.ESTABLISHED && !isSameVip(standing.key, flow.key);

@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Returns false and ignores the report if the flow collides with a stored
-     * replica, meaning that the target's replies would match both.
+     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
+     * both this flow and another replicated flow.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {

@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its source address.
-     * If that interface is stacked on another, as a VLAN device is, any VLAN-tagged reply also passes.
+     * Whether a reply passes the reverse path check: it must arrive on the interface that routes to its source. If that
+     * is a stacked device, such as a VLAN, a tagged reply may arrive on any interface.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);

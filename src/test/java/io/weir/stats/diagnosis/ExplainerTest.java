@@ -165,11 +165,11 @@ class ExplainerTest {
     }
 
     /**
-     * Also checks that {@code weir explain} omits failover for UDP with {@code :per-datagram}, because such flows are
-     * not replicated.
+     * UDP flows with {@code :per-datagram} are not replicated, so {@code weir explain} must not mention failover for
+     * them.
      */
     @Test
-    void explain_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
+    void the_explain_command_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
