@@ -287,9 +287,7 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 
 /*
  * Backdates a half-open flow so that it times out now. The expiry timer then removes it and reports the failed
- * handshake.
- *
- * Each retransmitted SYN has extended the timeout, so waiting for it could delay a drain of the target.
+ * handshake. Each retransmitted SYN has extended the timeout, so waiting for it could delay a drain of the target.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {
