@@ -96,10 +96,13 @@ final class TableNumbers {
                 return identical;
             }
         }
+        String retry = freed.isEmpty()
+                ? ""
+                : "retry in " + ReuseDelay.IN_FLIGHT_MS / 1000 + " s, when recently replaced tables are free, or ";
         throw new RefusedException(
                 Reason.NO_ROOM,
-                "no room for the table of another group: all " + SliceSpace.CAPACITY
-                        + " slots are taken; write fewer groups, or give more of them the same targets and weights");
+                "no room for the table of another group: all " + SliceSpace.CAPACITY + " slots are taken; " + retry
+                        + "write fewer groups, or give more of them the same targets and weights");
     }
 
     private Slice allocate(Slice slice, Slots slots) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class EngineTest {
@@ -115,6 +116,29 @@ class EngineTest {
                         RefusedException.class,
                         refused -> assertThat(refused.reason()).isEqualTo(Reason.NO_ROOM));
         assertThat(rig.engine.snapshot().synchronised()).isTrue();
+    }
+
+    @Test
+    void a_reload_that_needs_the_space_of_recently_replaced_tables_succeeds_after_the_advised_delay() {
+        rig.links("eth0=2");
+        for (int weight = 11; weight <= 13; weight++) {
+            assertThat(rig.apply(manyProxies(weight))).isCompleted();
+        }
+
+        assertThat(rig.apply(manyProxies(14)).exceptionNow()).hasMessageContaining("slots are taken; retry in 2 s");
+        assertThat(rig.engine.snapshot().proxies())
+                .hasSize(1_600)
+                .allMatch(status -> status.targets().getFirst().target().weight() == 13);
+
+        rig.pass(2_000);
+
+        assertThat(rig.apply(manyProxies(14))).isCompleted();
+    }
+
+    private static String[] manyProxies(int weight) {
+        return IntStream.range(1_000, 2_600)
+                .mapToObj(port -> "p%1$d: eth0 %1$d tcp -> 10.0.0.1:%1$d*%2$d 10.0.0.2:%1$d*10".formatted(port, weight))
+                .toArray(String[]::new);
     }
 
     /** Returns a proxy with 17 routes of 1,024 distinct targets each, which exceeds the size of the target map. */
