@@ -24,7 +24,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Frees the histograms of removed targets. */
+    /** Frees the histograms of removed targets. They would otherwise pile up on a node that is never scraped. */
     public void keep(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }

@@ -105,6 +105,7 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
         account.lastScrape = currentScrape;
+        // Never clear the flag: a target removed from the configuration is reported until its connections end.
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }

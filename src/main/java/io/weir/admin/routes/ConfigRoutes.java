@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
 
-    /** The part of the {@code GET config} response that names each proxy's allow list and deny list. */
+    /**
+     * The part of the {@code GET config} response that names each proxy's allow list and deny list.
+     * The record components must be named after the configuration keys.
+     */
     public record AccessListsView(List<ProxyListsView> proxies) {
 
         public List<String> files() {

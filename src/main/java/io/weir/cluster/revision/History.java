@@ -69,6 +69,7 @@ public record History(Map<String, Header> all) {
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
+    /** Whether a revision returns to an earlier text. Repeating its parent's text does not count. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())

@@ -12,7 +12,7 @@ import java.util.Set;
 
 /**
  * The client prefixes and TLS server names that appear in the imported rules. {@link Routing} builds its sample
- * connections from them.
+ * connections from them. One extra sample stands for all clients that no rule mentions, and one for all such names.
  */
 final class MatchKeys {
 
