@@ -17,8 +17,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * If the Maglev table yields no usable target, try up to this many members of the target group. A target is unusable if
- * it runs on the client's own host.
+ * If the Maglev table yields no usable target, try up to this many members of the target group. The search skips only
+ * targets on the client's own host, so 16 tries are enough unless 16 or more targets run there.
  */
 #define OTHER_MEMBERS 16
 

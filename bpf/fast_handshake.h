@@ -227,7 +227,10 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	__sync_fetch_and_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
-	/* Call totals_flush() only to create the flow's entry in the map "totals". */
+	/*
+	 * Allocate the flow's traffic counters in the map "totals". totals_flush() creates a missing entry, even though
+	 * there is nothing to flush yet.
+	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;

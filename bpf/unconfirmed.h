@@ -62,7 +62,7 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 
 /*
  * An upgrade copies the flows to a new table. Returns whether this packet may be a reply for a flow that is not copied
- * yet. The kernel has no socket for such a reply, so it would answer with an RST.
+ * yet. Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -101,9 +101,11 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a half-open flow takes priority over a peer's replicated flow, when a client's packet matches both.
+ * Whether a client's packet belongs to this half-open flow. Called when the packet also matches a confirmed flow or the
+ * replica of a peer's flow.
  *
- * A half-open flow that began without a SYN loses. Its target is only a guess, whereas the replica has the real target.
+ * Returns false if this node created the half-open flow mid-stream, without seeing a SYN (PICKED_UP). The node then
+ * only guessed the target, whereas the other flow has the real one.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -277,8 +279,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
 	/*
-	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A second handshake would open a connection
-	 * without that header.
+	 * Drop a SYN-ACK if the flow has already delivered its PROXY header. A flow sends the header only once, so a
+	 * second handshake would open a connection without it.
 	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);

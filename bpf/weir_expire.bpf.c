@@ -215,7 +215,8 @@ __noinline int flow_examine(__u32 id)
 		expiry->counting++;
 		/*
 		 * Expire the half-open flow if it has timed out. With direct server return (DSR), Weir sees no replies,
-		 * so has_timed_out() uses the long idle timeout. The second condition adds the SYN timeout for DSR.
+		 * so has_timed_out() uses the long idle timeout. If a DSR client has sent only a SYN, apply the shorter
+		 * SYN timeout.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))

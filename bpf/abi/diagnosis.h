@@ -172,7 +172,7 @@ struct question {
 	__u32 group_offset; /* the start of the target group's Maglev table in the map "slots" */
 	__u32 group_size;
 	__u32 hop_interface;
-	__u32 age;	   /* the age of the connection's flow in jiffies, if the flow exists */
+	__u32 age;	   /* in jiffies; age, idle, state and owner are valid only if the connection has a flow */
 	__u32 idle;
 	__u8 state;
 	__u8 owner;

@@ -83,7 +83,7 @@ struct segment {
 	__u32 from;   /* the payload's offset: in the packet when receiving, in hello.bytes when sending */
 	__u16 window;
 	__u8 flags;
-	__u8 sack;    /* true if a SYN has the SACK-permitted option */
+	__u8 sack;    /* the SACK-permitted option; sack, mss and scale are valid only for a SYN */
 	__u16 mss;
 	__u16 scale;
 };
@@ -137,14 +137,14 @@ struct hello {
 	__u32 proxy;
 	__u32 first;   /* the sequence number of the client's first byte */
 	__u32 cookie;
-	__u32 timeout; /* the client's idle timeout, in jiffies */
+	__u32 timeout; /* how long to wait for the client's first byte, in jiffies */
 	__u32 since;   /* when the connection entered its current stage (enum stage) */
 	__u32 due;     /* when the connection's timer expires */
 	__u32 woken;   /* when sni/tick.h last tried to run this connection's timeout handler */
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
-	__u16 owed;	       /* the number of buffered bytes that Weir has acknowledged to the client */
+	__u16 owed;	       /* the number of bytes acknowledged to the client, which must reach the target */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
 	__u16 earlier_target;  /* 1 + the target index of the previous flow from this client port; 0: none */
 	__u8 way;
@@ -188,7 +188,7 @@ struct target_options {
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced this MSS */
-	__u32 mss_lowered; /* when the field "mss" was last lowered */
+	__u32 mss_lowered; /* when "mss" was last lowered; earlier clients were offered a larger MSS */
 	__u32 declines_sack;
 	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */
 };

@@ -52,8 +52,8 @@ enum order_result {
 	 * redundant replica has been removed.
 	 */
 	ORDER_KEPT = 2,
-	ORDER_REFUSED = 3, /* the flow table is full; a refused ORDER_CLAIM keeps the replica */
-	ORDER_UNKNOWN = 4, /* this node does not know the flow's target; a replica is stored anyway */
+	ORDER_REFUSED = 3, /* the table has no room for the flow; a refused ORDER_CLAIM keeps the replica */
+	ORDER_UNKNOWN = 4, /* this node does not know the flow's target; ORDER_PUT still stores the replica */
 	ORDER_OUTDATED = 5, /* the replica was rejected, because the table has a newer one from another peer */
 };
 

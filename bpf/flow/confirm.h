@@ -4,7 +4,7 @@
  * (shadow) of a peer's flow. The record keeps its position in the table.
  *
  * This file also checks for conflicts with other flows from the same client address and port. Such a flow conflicts if
- * it has the same VIP or the same target.
+ * it has the same VIP, or if the target's replies would match both flows.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H

@@ -156,7 +156,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 		return false;
 	/*
 	 * The load-balanced flow is still waiting for its SYN-ACK. So data without a SYN must belong to another
-	 * connection, which bypasses the VIP.
+	 * connection. Assume that it is a direct connection, which bypasses the VIP.
 	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;

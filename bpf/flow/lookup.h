@@ -149,14 +149,14 @@ static __always_inline bool is_unknown_client(const struct flow_entry *entry)
 
 /* The fast path's lookup key: two 64-bit words that are compared with the start of a record. */
 struct short_key {
-	__u64 client; /* the VIP of a request, or the target of a reply: address, port, protocol and family */
+	__u64 client; /* the client's address and port */
 	__u64 end; /* address, port, protocol and family of the VIP (in a request) or the target (in a reply) */
 };
 
 /* A record that the fast path has found. The record may be in any state. */
 struct found_flow {
 	struct flow *flow;
-	__u64 word; /* the record's first 8 bytes, which were read before its other fields */
+	__u64 word; /* a snapshot of the record's client, state and flags, taken before reading its other fields */
 	__u32 id;
 };
 
@@ -221,7 +221,7 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
  * id or NO_FLOW. The key is passed as the two fields of struct short_key.
  *
  * For speed, only the first two records with this tag are checked. The search can therefore miss the flow, or return an
- * old record of the same client. The caller must then use flow_find().
+ * old record of the same client. If it finds no record in the right state, the caller must use flow_find().
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

@@ -89,8 +89,8 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 }
 
 /*
- * Whether a reply is addressed to the flow's source NAT address. "key" holds the reply's addresses. "vip" is the flow's
- * VIP, and "words" is the VIP's length in 32-bit words.
+ * Whether a reply's destination (key->destination) is the flow's NAT source address. The caller passes the flow's VIP,
+ * because a flow may use its VIP as that address. "words" is the address length in 32-bit words.
  */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)

@@ -179,9 +179,7 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 	record_write(entry, HALF_OPEN);
 }
 
-/*
- * Frees the flow that has the entry's client and VIP and is in one of the given states. Returns false if there is none.
- */
+/* Frees the unconfirmed flow in one of "states" that has the entry's client and VIP. Returns false if there is none. */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
 	entry_apply(entry, ON_REMOVE, 0);

@@ -273,8 +273,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to a flow that has completed its handshake. Returns the flow's old state, or FLOW_NONE if nothing
- * changed. If several CPUs end a flow at once, only one of them updates the counters.
+ * Applies an event to a confirmed flow. Returns the flow's old state, or FLOW_NONE if nothing changed. If several CPUs
+ * end a flow at once, only one of them updates the counters.
  *
  * The parameter "word" holds the record's first 8 bytes as read at the lookup. If another client has since reused the
  * record, nothing changes.

@@ -35,8 +35,8 @@ __noinline int challenge_number(struct flow_key *key)
  * Returns the slot that records when a client address was verified.
  *
  * Also writes a timestamp to *present: the current time in units of PROOF_SECONDS, plus a hash of the address. To mark
- * the address as verified, the caller stores this timestamp in the slot. Subtracting it from a later timestamp gives
- * the age of the verification.
+ * the address as verified, the caller stores this timestamp in the slot. If a later timestamp is for the same address,
+ * the hashes cancel out, and the difference is the age of the verification.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -218,6 +218,8 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
  *
  * NAT source ports are reused, so the target may still have an old connection on this flow's port. The target's SYN-ACK
  * proves that the old connection is gone. Until the SYN-ACK arrives, only a SYN or an RST is safe to forward.
+ *
+ * In the other direction, is_direct_reply() recognizes the target's packets on the old connection.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

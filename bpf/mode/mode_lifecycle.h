@@ -206,11 +206,11 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on an established PROXY protocol flow is unsafe to forward.
+ * Whether Weir must probe the target instead of forwarding a client's packet on a confirmed PROXY protocol flow. The
+ * probe tests whether the target's socket is still open.
  *
- * The target may have closed its socket. It could then accept the packet as the ACK of a SYN cookie, and open a new
- * connection. In that connection, the client could forge the PROXY header. So the caller sends a probe instead of the
- * packet, to test whether the socket still exists. See mode/proxy_guard.h.
+ * If the socket is closed, the target could accept the packet as the final ACK of a SYN cookie handshake. That would
+ * open a connection without Weir's PROXY header, so the client could send a forged one. See mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -221,8 +221,8 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
  * Whether Weir must probe the target instead of forwarding the client's packet. Call this only for half-open or
  * replicated flows.
  *
- * The probe checks that the target's socket is still open. Otherwise the client's packet could open a new connection
- * without a PROXY header; see mode/proxy_guard.h.
+ * The probe checks that the target's socket is still open. If the socket is closed, the client's packet could open a
+ * new connection without a PROXY header; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {

@@ -283,7 +283,7 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
  * Encodes the flow's target and the current jiffy in one value.
  *
  * port_choose() stores this value when the target is under a SYN flood. For the rest of that jiffy, it skips the port
- * search for unverified clients.
+ * search for that target's unverified clients, and returns NEEDS_PROOF.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

@@ -25,7 +25,7 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 
 /*
  * Whether the local flow and a peer's flow may have started at the same time. The peer's report can arrive late, so the
- * comparison allows a margin of MAX_REPORT_DELAY_SECONDS.
+ * result is false only if the local flow is older than the reported age plus MAX_REPORT_DELAY_SECONDS.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)

@@ -272,16 +272,16 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * A next hop as an array of words, for hashing.
+ * An entry of the map "client_hops", which caches the next hops towards clients. Flows share the entries, because most
+ * clients are behind a few routers. "words" gives hop_hash() the bytes of the hop.
  *
- * Most clients are reached through a few routers, so their flows share a cache of next hops. A flow record stores only
- * a keyed 64-bit hash of its hop. This hash selects the cache entry.
+ * A flow record stores a keyed 64-bit hash of its hop, which selects the entry. A reader takes no lock: it copies the
+ * entry and checks that the copy has this hash. A replaced or half-written entry fails the check, and counts as a cache
+ * miss.
  *
- * Readers take no lock. They copy the cache entry, hash the copy, and compare the result with the flow's hash. A
- * replaced or half-written entry does not match, and counts as a cache miss.
- *
- * The flow's hash is stored XORed with the client's address and port. So the comparison also fails if the flow record
- * is reused for another client during the read.
+ * The flow record itself may be reused for another client during the read. To detect that, the stored hash is XORed
+ * with the client's address and port. The reader decodes it with the old client's address and port, gets a wrong hash,
+ * and so has a cache miss.
  */
 union hop_words {
 	struct hop hop;

@@ -300,8 +300,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
  * Sends an RST to the destination of a TCP segment whose flow has been deleted, for example by an operator. The caller
  * sends another RST to the segment's source.
  *
- * This function just sets the segment's RST flag, because the sequence numbers are already valid. It then injects a
- * copy at ingress, where the copy is translated and forwarded; see track_deleted().
+ * This function just sets RST and clears FIN in the segment, because the sequence numbers are already valid. It then
+ * injects a copy at ingress, where the copy is translated and forwarded; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {

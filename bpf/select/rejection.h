@@ -26,8 +26,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/*
-	 * Send a loopback client an error instead of dropping its packet silently. A client that connects to
-	 * "localhost" may try ::1 first, and needs the error to fall back to 127.0.0.1.
+	 * For the three reasons below, send a loopback client an error instead of dropping its packet silently. A
+	 * client that connects to "localhost" may try ::1 first, and needs the error to fall back to 127.0.0.1.
 	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&
