@@ -18,8 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a page of connections from JSON, in the full or the compact format ({@link ShortConnection}). It is twice as
- * fast as {@link ViewReader}, because it builds no JSON tree.
+ * Parses a page of connections from JSON, in the full or the compact format ({@link ShortConnection}). It follows the
+ * same rules as {@link ViewReader}, but is twice as fast on a large listing, because it builds no JSON tree.
  */
 public final class ConnectionParser {
 

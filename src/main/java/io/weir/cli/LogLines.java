@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Formats log lines. On a terminal or in a file, a line starts with the time and the level. In the systemd journal, a
- * line starts with a syslog priority (sd-daemon(3)).
+ * line starts with a syslog priority (sd-daemon(3)). The journal adds the time itself.
  */
 public final class LogLines extends LayoutBase<ILoggingEvent> {
 

@@ -24,7 +24,7 @@ import reactor.core.publisher.Sinks;
 
 /**
  * Sends the messages of the scalecube membership library over Weir's links. Sending never blocks, and messages may be
- * lost.
+ * lost, because scalecube does not need reliable delivery.
  *
  * <p>This class also copies scalecube's periodic member list to a few unreachable peers. This reunites a partitioned
  * cluster even without a seed node.

@@ -144,7 +144,10 @@ public final class Changes {
         return list.isEmpty() || list.getFirst() instanceof Map<?, ?>;
     }
 
-    /** Indexes routes or targets by name. To save work, skips an item if both lists have it at the same position. */
+    /**
+     * Indexes routes or targets by name. To save work, skips an item if both lists have it at the same position. Names
+     * are unique within a list, so such an item cannot be part of a change.
+     */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {

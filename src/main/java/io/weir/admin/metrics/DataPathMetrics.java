@@ -43,7 +43,10 @@ final class DataPathMetrics {
         addFailures(page, snapshot);
     }
 
-    /** Adds the TLS ClientHello counters. Zeros are included, so that Prometheus's rate() sees the first increment. */
+    /**
+     * Adds the TLS ClientHello counters. A proxy with SNI routes also publishes zeros, so that Prometheus's rate() sees
+     * the first increment.
+     */
     private void addHellos(Page page, Snapshot snapshot) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
@@ -67,7 +70,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** Adds the metrics of NAT source port usage. They do not cover proxies in {@code :per-datagram} mode. */
+    /** Adds the metrics of NAT source port usage. The ports of {@code :per-datagram} traffic are not counted. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, Backend> backends) {
         MetricFamily used =
                 page.backendGauge("lb_source_ports_used", "Source ports used by established connections to a backend.");

@@ -23,6 +23,7 @@ final class ApiKeys {
     /** The digest of the full-access API key; empty if that key is not configured. */
     private final byte[] full;
 
+    /** The digest of the read-only API key; empty if that key is not configured. */
     private final byte[] readOnly;
 
     private ApiKeys(Optional<String> full, Optional<String> readOnly) {

@@ -56,7 +56,8 @@ final class ConnectionRows {
         Listing listing = isCompact ? Listing.COMPACT : Listing.FULL;
         NodeClient.Pending page = listing.request(node, filter, limit);
         if (isCompact && page.await().isNotFound()) {
-            // Retry with the full listing, because older Weir versions answer 404 for the compact listing.
+            // Retry with the full listing, because older Weir versions answer 404 for the compact listing. An unknown
+            // proxy also causes a 404, which the retry reports.
             listing = Listing.FULL;
             page = listing.request(node, filter, limit);
         }

@@ -58,7 +58,7 @@ final class DetachCommand extends Subcommand {
 
     /**
      * Returns the pin path from a configuration file. If the file has errors, this method throws instead of using the
-     * default path, which could belong to another node.
+     * default path, which could belong to another node. One of the errors may be a misspelled {@code :pin-path}.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

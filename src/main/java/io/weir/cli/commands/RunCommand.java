@@ -76,7 +76,10 @@ final class RunCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Stops the node. If the node is still starting, this method first waits for the start to finish. */
+    /**
+     * Stops the node. If the node is still starting, this method first waits for the start to finish, because a
+     * half-started node cannot be stopped.
+     */
     private static void stop(CompletableFuture<Daemon> started, Logger log, Settings.OnStop onStop) {
         try {
             started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();

@@ -206,6 +206,7 @@ final class SetupCommand extends Subcommand {
         nextSteps.forEach(out()::println);
     }
 
+    /** Whether setup writes to /etc. Files written elsewhere may be meant for another host. */
     private boolean isForThisHost() {
         return etc.toAbsolutePath().normalize().equals(Path.of("/etc"));
     }

@@ -77,7 +77,10 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Throws if the user named an existing target but left out its port. */
+    /**
+     * Throws if the user named an existing target but left out its port. Users may omit the port because "weir drain"
+     * needs none.
+     */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

@@ -46,7 +46,10 @@ final class NetworkdDropIns {
                 .forEach(file -> files.put(file, HEADER));
     }
 
-    /** Tells networkd not to remove the VIPs that keepalived adds. */
+    /**
+     * Tells networkd not to remove the VIPs that keepalived adds. networkd must not add them itself, because only the
+     * VRRP master may have them.
+     */
     void keepAddressesOf(String keepalivedConf) {
         Set<String> interfaces = new LinkedHashSet<>();
         for (String line : keepalivedConf.lines().toList()) {

@@ -147,7 +147,7 @@ public final class SetupUndo {
         }
         Path keepalived = fileOf("keepalived");
         // Warn if keepalived checks Weir's readiness, but setup did not write keepalived.conf. The undo keeps that
-        // file, so this host could take the VIPs even if Weir has no proxies.
+        // file, so this host could take the VIPs even if Weir has no proxies: "weir-ready" still succeeds then.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -168,7 +168,7 @@ public final class SetupUndo {
      * Runs all steps of the undo. Continues after a failed command, so that the host is not left half restored.
      *
      * @param runsCommands if false, only restores the files: no commands run, and the stored state is not renamed. Pass
-     *     false for files outside /etc
+     *     false for files outside /etc, where no service reads them
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();

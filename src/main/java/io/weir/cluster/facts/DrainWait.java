@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes.
  *
  * <p>If a peer dies or leaves, its last count stays in use until other nodes have taken over its flows, plus a grace
- * period.
+ * period. Its connections stay open, but no other node counts them before the takeover.
  *
  * <p>A connection is counted twice under asymmetric routing, and for a few seconds after a failover.
  */

@@ -273,8 +273,7 @@ public final class FactExchange {
             store.sweep(clock.now());
             peers.askAny(random, clock.now());
             drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
-            // Resend this node's failed health check results. Health sharing was just turned back on, and the peers may
-            // have ignored the first report.
+            // Resend all state to the engine, which may have missed updates during a configuration change.
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {

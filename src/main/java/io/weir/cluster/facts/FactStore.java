@@ -18,8 +18,8 @@ import java.util.function.Predicate;
  * have configured are included.
  *
  * <p>A fact expires once its target is missing from all known configurations. Nodes stop sending the fact after 6
- * synchronization intervals ({@code :push-pull-interval-ms}), and delete it after 12. So a drained target is still
- * drained if it is added again within 12 intervals.
+ * synchronization intervals ({@code :push-pull-interval-ms}), and delete it after 12, when no peer sends it any more.
+ * So a drained target is still drained if it is added again within 12 intervals.
  */
 final class FactStore {
 

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * Decides which health reports this node trusts. An operator's reports are always trusted.
  *
  * <p>A peer's "unhealthy" report becomes untrusted when the peer dies or stops checking the target, because the peer
- * would never report a recovery. Any node may replace an untrusted report.
+ * would never report a recovery. Any node that finds the target healthy may replace an untrusted report.
  *
  * <p>Peers with an older Weir version behave differently: they always accept the latest check result, and they report
  * when a failed check opens a circuit breaker.

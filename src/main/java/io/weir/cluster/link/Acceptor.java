@@ -147,6 +147,7 @@ final class Acceptor implements AutoCloseable {
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
         // The cluster's keys may have changed during the handshake, so check that this session is still allowed.
+        // closeIf() would have missed this connection.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

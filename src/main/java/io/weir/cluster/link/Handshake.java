@@ -115,7 +115,7 @@ record Handshake(
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the authenticated caller hung up
+        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);

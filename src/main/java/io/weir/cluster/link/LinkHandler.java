@@ -25,8 +25,8 @@ public interface LinkHandler {
     enum Answer {
         WANTED,
         /**
-         * A known cluster member answered, but not at its advertised address (for example, at a VIP). The connection is
-         * closed without counting an error.
+         * A known cluster member answered, but not at its advertised address (for example, at a VIP). Members are
+         * contacted only at their advertised addresses, so the connection is closed without counting an error.
          */
         MEMBER_ELSEWHERE,
         /** This node dialed one member's address, but a different node answered. */

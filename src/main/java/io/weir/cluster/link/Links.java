@@ -149,7 +149,10 @@ public final class Links implements AutoCloseable {
         return controlLink(address).flatMap(OutgoingLink::failure);
     }
 
-    /** Whether the last attempt to connect to the address failed. A slow handshake does not count as a failure. */
+    /**
+     * Whether the last attempt to connect to the address failed. Neither a slow handshake nor a first attempt that is
+     * still running counts as a failure.
+     */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();
     }

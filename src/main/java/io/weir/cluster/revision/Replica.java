@@ -127,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries the other revisions that are newer than the running one. */
+    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -156,7 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. Omits the newest revision if the operator did not confirm it in time.
+     * Lists the revisions to try, newest first. Omits the newest revision if the operator did not confirm it in time,
+     * even if its rollback cannot be stored.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

@@ -20,7 +20,10 @@ final class EdnText implements Parseable {
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
 
-    /** The length limit for strings and keywords on the fast path. The edn-java scanner reads longer ones. */
+    /**
+     * The length limit for strings and keywords on the fast path. The edn-java scanner reads longer ones, up to
+     * {@link #MAX_TOKEN}.
+     */
     private static final int MAX_PLAIN_LENGTH = 100;
 
     /** Any integer with this many digits fits into a long. */

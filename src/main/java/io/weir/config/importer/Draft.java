@@ -80,7 +80,8 @@ final class Draft {
 
     /**
      * Returns the wildcard addresses (0.0.0.0, :: or both) bound on the listener's port. Two ports are merged into one
-     * proxy only if they have the same wildcard addresses.
+     * proxy only if they have the same wildcard addresses, because a proxy serves the same address families on all its
+     * ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

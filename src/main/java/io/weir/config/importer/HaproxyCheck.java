@@ -93,7 +93,8 @@ final class HaproxyCheck {
 
     /**
      * Returns the timeout for a whole health check. This is normally "timeout connect" plus "timeout check", because
-     * HAProxy applies them one after the other.
+     * HAProxy applies them one after the other. A check that only connects needs just the connect timeout. The result
+     * is at most the check interval, unless "timeout check" itself is longer.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -111,7 +112,7 @@ final class HaproxyCheck {
 
     /**
      * Sets a health check's :proxy-protocol if Weir's default differs from HAProxy's behavior. HAProxy omits the PROXY
-     * header if the server has a "port" or "addr" option. Weir omits it if the check uses a separate port.
+     * header if the server has a "port" or "addr" option. Weir omits it if the checked port receives no client traffic.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");

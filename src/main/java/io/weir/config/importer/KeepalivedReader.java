@@ -122,7 +122,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include directive, because the included lines are inlined below it.
+        // Comment out the include directive, because the included lines are inlined below it. Without macro expansion,
+        // do that only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

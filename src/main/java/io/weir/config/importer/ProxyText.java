@@ -126,7 +126,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether IPv4 clients may be routed to an IPv6-only pool, or the reverse. */
+    /** Whether some pool has no server in an address family that clients may use. */
     private boolean needsOtherFamily() {
         Stream<IpAddress> sources = routing.bySource().keySet().stream().map(Cidr::address);
         return Stream.concat(addresses.stream(), sources)

@@ -123,7 +123,10 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /** Returns a key for detecting duplicate targets. IP endpoints are not converted to text, because that is slow. */
+    /**
+     * Returns a key for detecting duplicate targets. IP endpoints are not converted to text, because that is slow. A
+     * host name cannot duplicate an address, because {@code :host} refuses addresses.
+     */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

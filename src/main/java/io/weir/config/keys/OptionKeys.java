@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Reads a proxy's optional settings. Default values are omitted on output, so that older Weir versions can still read
- * the file.
+ * the file unless it uses a newer option.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Warns about settings and file permissions that let other users read or control a node. These are not errors, because
- * they may be intentional.
+ * they may be intentional. Settings that are always unsafe are rejected by {@link io.weir.config.RunConditions} and by
+ * the code that reads key files.
  */
 public final class Exposures {
 

@@ -121,8 +121,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Returns true if the key is absent, so that the caller can skip it to save time. Nothing is skipped while {@link
-     * #declaredBy} collects the list of all keys.
+     * If the key is absent, marks it as read and returns true. The caller can then use the default without declaring
+     * the key, which saves time. Nothing is skipped while {@link #declaredBy} collects the list of all keys.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
