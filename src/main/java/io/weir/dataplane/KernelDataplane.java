@@ -118,8 +118,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Loads the BPF programs, reuses or creates the pinned maps, and replaces any attached programs. On a first start,
-     * verification may continue in the background: see {@link #awaitPrograms}.
+     * Loads the BPF programs, reuses or creates the pinned maps, and replaces any attached programs. If nothing was
+     * pinned, verification may continue in the background: see {@link #awaitPrograms}.
      *
      * @param listening the names of the client-facing interfaces
      * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable

@@ -29,7 +29,7 @@ final class ReplicatedFlows {
 
     /**
      * If this node and the peer both own a flow, this node gives it up once it has been idle this much longer here than
-     * on the peer. Idle times are in whole seconds.
+     * on the peer. Idle times are in whole seconds. The comparison is repeated at growing intervals.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -43,7 +43,7 @@ final class ReplicatedFlows {
 
     /**
      * The limit on tracked flows per peer, as a multiple of the replica table's capacity. A peer that exceeds it counts
-     * as out of sync until the tracked flows fall to 15/16 of the limit.
+     * as out of sync until the tracked flows fall to 15/16 of the limit. The missing flows are then requested.
      */
     private static final int CAPACITY_FACTOR = 2;
 

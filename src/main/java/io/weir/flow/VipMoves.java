@@ -17,8 +17,9 @@ import java.util.Set;
  * on its idle connections. The replies reach the new node, which then takes over the flows. The probes also work if
  * only a floating gateway address moves.
  *
- * <p>In a cloud, traffic still reaches the old node for seconds after the address has moved. So the new node repeats
- * the takeover and sends its own probes once the traffic is rerouted; see {@link #routed}.
+ * <p>In a cloud, traffic still reaches the old node for seconds after the address has moved. That node receives the
+ * probes' replies, and keeps the flows or takes them back. So the new node repeats the takeover and sends its own
+ * probes once the traffic is rerouted; see {@link #routed}.
  */
 final class VipMoves {
 

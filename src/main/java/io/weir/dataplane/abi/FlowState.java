@@ -31,7 +31,7 @@ public enum FlowState {
 
     /**
      * Whether the flow counts as half open, and so may be evicted. This includes the GUEST states, which mark
-     * connections that were established while the table was full.
+     * connections that were established while the table had no room for another established flow.
      */
     public boolean isHalfOpen() {
         return switch (this) {

@@ -10,7 +10,7 @@ import java.util.Optional;
  * and keeps lookups short.
  *
  * @param totals whether every flow gets packet and byte counters. If false, up to 65,536 entries are still provided, in
- *     case statistics are enabled later. Overflows are counted as {@code no_memory}
+ *     case statistics are enabled later. When they are used up, the data path increments {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {

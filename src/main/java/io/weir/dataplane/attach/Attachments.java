@@ -259,8 +259,8 @@ public final class Attachments {
     }
 
     /**
-     * Whether to attach XDP again. A running XDP program needs this only after an MTU change. If XDP is not running,
-     * any change to the NIC triggers a retry.
+     * Whether to attach XDP again. A running XDP program needs this only after an MTU change, which can break it. If
+     * XDP is not running, any change to the NIC triggers a retry.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();

@@ -56,7 +56,8 @@ public final class Detach {
 
     /**
      * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. Skipped if another Weir instance is
-     * attached on this host, because that instance may need the entries.
+     * attached on this host, because that instance may need the entries, and may have no running process to restore
+     * them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

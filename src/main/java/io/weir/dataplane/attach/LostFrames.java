@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts redirected XDP frames that a NIC refused, and stops redirects to that NIC. This works only while the Weir
- * process runs.
+ * process runs. While the process is down, the data path relies on the XDP features that each driver last reported.
  */
 public final class LostFrames implements AutoCloseable {
 

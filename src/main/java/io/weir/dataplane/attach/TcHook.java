@@ -45,8 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // If Weir's clsact filters are already attached, keep using them, because adding a TCX link would run the
-        // program twice. Older Weir versions attached filters on kernels with backported TCX.
+        // If Weir's clsact filters are already attached, keep using them until the next detach, because adding a TCX
+        // link would run the program twice. Older Weir versions attached filters on kernels with backported TCX.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts each target's half-open flows, so that a drain can wait for them. Such flows can be long-lived, for example
- * one-way UDP streams. Not thread-safe.
+ * Counts each target's half-open flows, so that a drain can wait for them. They do not count as active, but can last
+ * just as long: for example, a one-way UDP stream, or a TCP connection that is stored as half-open because the flow
+ * table was full. Not thread-safe.
  *
  * <p>Per-proxy counts need a blocking scan of the flow table. The scan therefore runs at most once a second, and less
  * often for a large table.
@@ -96,7 +97,7 @@ public final class HalfOpenTargets {
 
     /**
      * Whether a flow has been idle for so long that a drain should ignore it. For example, a failover during the
-     * handshake can leave a flow in the table for hours.
+     * handshake can leave a flow with an unacknowledged PROXY header in the table for hours.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
@@ -106,8 +107,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a DSR flow was created by a stray mid-connection packet, such as an RST after a failover. A drain ignores
-     * these flows, because they can linger for hours.
+     * Whether a DSR flow was created in mid-connection, and no later packet has confirmed it. A stray RST after a
+     * failover creates such a flow. A drain ignores these flows, because they can linger for hours.
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)

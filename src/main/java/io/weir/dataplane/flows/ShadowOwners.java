@@ -96,7 +96,10 @@ final class ShadowOwners {
         return table == 0 ? OptionalLong.empty() : OptionalLong.of(table);
     }
 
-    /** Records the id of a peer's flow table. Does nothing if there is no room for another peer. */
+    /**
+     * Records the id of a peer's flow table. Does nothing if there is no room for another peer, because that peer's
+     * flows are then not stored either.
+     */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));
     }

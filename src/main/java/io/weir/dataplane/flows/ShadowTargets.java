@@ -32,7 +32,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     /**
      * The configured targets that had no replicated flows in the last scan. A set of the targets with flows could grow
-     * larger than the configuration.
+     * without bound, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

@@ -56,7 +56,10 @@ public final class StackedDevices {
         prepared = present;
     }
 
-    /** Restores {@code route_localnet} on the interface's VRRP devices. Call this before detaching the data path. */
+    /**
+     * Restores {@code route_localnet} on the interface's VRRP devices. Call this before detaching the data path; see
+     * {@link Sysctls#closeLocalnet}.
+     */
     public void closeLocalnet(String name) {
         above(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)

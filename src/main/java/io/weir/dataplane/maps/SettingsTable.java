@@ -91,8 +91,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry until {@link #resumeExpiry}. The data path limits the pause to {@link
-     * NodeAbi#EXPIRY_PAUSE_SECONDS}. {@code now} is in jiffies.
+     * Pauses flow expiry until {@link #resumeExpiry}. The pause lasts at most {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, the
+     * longest that the data path accepts. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;

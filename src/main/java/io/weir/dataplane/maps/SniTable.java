@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Schedules the deletion of unused SNI counters for the next SNI route change. One cleanup can then cover many
-     * removed listeners.
+     * Schedules the deletion of unused SNI counters for the next SNI route change. A configuration change removes
+     * listeners before routes, so one cleanup covers the whole change.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

@@ -278,7 +278,8 @@ public final class Takeover implements AutoCloseable {
 
     /**
      * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. This method temporarily sets
-     * the high watermark to 0, which makes the expiry timer free such flows early.
+     * the high watermark to 0, because the expiry timer frees such flows early only if the table looks at least half
+     * full.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);

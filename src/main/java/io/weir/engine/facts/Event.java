@@ -164,8 +164,8 @@ public sealed interface Event {
         /**
          * Merges this event with an older queued event of the same type. By default, the older event is discarded.
          *
-         * <p>The engine's queue requires an associative merge: {@code c.after(b.after(a))} must have the same effect as
-         * {@code c.after(b).after(a)}.
+         * <p>The engine's queue keeps such events in order, but merges them in any grouping. So the merge must be
+         * associative: {@code c.after(b.after(a))} must have the same effect as {@code c.after(b).after(a)}.
          */
         default Fact after(Fact earlier) {
             return this;

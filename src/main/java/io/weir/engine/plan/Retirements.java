@@ -37,7 +37,7 @@ public record Retirements(
 
     /**
      * After a restart, restores the list of interfaces that are waiting to be detached. The BPF maps do not store when
-     * the wait began, so it starts again at {@code now}.
+     * the wait began, so it starts again at {@code now}. This can only delay a detach.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();

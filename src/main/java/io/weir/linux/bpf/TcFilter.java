@@ -43,7 +43,10 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     private static final int EGRESS = 2;
     private static final int BOTH = INGRESS | EGRESS;
 
-    /** The size of the kernel's struct tcmsg, in bytes. */
+    /**
+     * The size of the kernel's struct tcmsg, in bytes. The upper 16 bits of its last field, tcm_info, are the filter's
+     * priority.
+     */
     private static final int TC_MESSAGE = 20;
 
     private static final short RTM_GETTFILTER = 46;

@@ -91,8 +91,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Sets a new file's permissions regardless of the umask, so that other users can read it. Applies only under
-     * /run/weir.
+     * Sets a new file's or directory's permissions regardless of the umask, so that other users can read it. Applies
+     * only under /run/weir.
      */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
@@ -314,7 +314,10 @@ public final class OwnFiles {
         return SafePath.resolve(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
-    /** If root created the file in the service user's directory, makes the service user the file's owner. */
+    /**
+     * If root created the file in the service user's directory, makes the service user the file's owner, so that the
+     * service can use the file.
+     */
     private static void assignToServiceUser(Path created) throws IOException {
         Path directory = created.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {

@@ -90,8 +90,8 @@ public final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // Skip the owner check for a regular file, because logrotate may change its owner. But always check if
-        // untrusted users can write to the directory (isShared).
+        // Skip the owner check for a regular file, because it cannot redirect the path, and logrotate may change its
+        // owner. Never skip the check when untrusted users can write to the directory (isShared).
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

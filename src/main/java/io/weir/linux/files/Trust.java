@@ -65,7 +65,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
                 .isPresent();
     }
 
-    /** Whether a process exists and runs as a trusted user. */
+    /** Whether a process exists and runs as a trusted user. Its name is no proof, because any user can fake it. */
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

@@ -116,15 +116,18 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Revalidates a neighbour's MAC address now, instead of waiting 15 to 45 seconds for the kernel to do so. The
-     * cached MAC address stays in use during the probe.
+     * Revalidates a managed neighbour's MAC address now, instead of waiting 15 to 45 seconds for the kernel to do so.
+     * The cached MAC address stays in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
         probe(interfaceIndex, address, protocol);
         manage(interfaceIndex, address, protocol); // probe() clears the managed flag, so set it again
     }
 
-    /** Sends an ARP or NDP probe to verify a neighbour's cached MAC address. */
+    /**
+     * Sends an ARP or NDP probe to verify a neighbour's cached MAC address. The entry is unconfirmed until the
+     * neighbour answers.
+     */
     public void probe(int interfaceIndex, byte[] address, int protocol) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
     }
