@@ -15,14 +15,14 @@ public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always returns an empty set. This method remains only for API compatibility. */
+    /** Always returns an empty set, because no link-local target needs the TC hook. Kept for API compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
 
     /**
-     * Reports link-local targets that differ only in their interface. Also reports a link-local target if Weir is not
-     * attached to its interface, because Weir would miss the target's replies.
+     * Reports link-local targets that differ only in their interface. If {@code :reply-interfaces} is set, also reports
+     * a link-local target if Weir is not attached to its interface, because Weir would miss the target's replies.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -40,7 +40,10 @@ public sealed interface Contradiction {
         public enum Why {
             /** Unused: Weir no longer requires a link-local target to be on the same interface as its clients. */
             NEEDS_TC,
-            /** The link-local target's interface is not in {@code :reply-interfaces}, so its replies would be lost. */
+            /**
+             * The link-local target's interface is not in {@code :reply-interfaces}, so Weir would miss its replies.
+             * They would be lost, because the kernel never forwards link-local packets.
+             */
             REPLIES_MISSED,
             /** Another link-local target has the same address and port, and differs only in its interface. */
             ALIKE

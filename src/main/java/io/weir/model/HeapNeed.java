@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The extra heap bytes for a target that defines its own health check. */
+    /** The extra heap bytes for a target that defines its own health check. A reload holds each such check as text. */
     private static final long OWN_CHECK = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */

@@ -39,7 +39,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy, so that unchanged parts need not be validated again
+     * @param before returns the last valid version of a proxy, so that its unchanged parts are checked only for
+     *     conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,

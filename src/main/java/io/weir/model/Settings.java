@@ -205,7 +205,7 @@ public record Settings(
         return changed(copy -> copy.commands = Map.copyOf(other));
     }
 
-    /** Whether the cluster replicates the configuration between nodes, as numbered versions (revisions). */
+    /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
     public boolean revisions() {
         return hidden().revisions();
     }

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  * A place where a node discovers targets: DNS SRV records or a file.
  *
  * <p>In a {@link Group}, a source appears as a {@link Destination.Named} with a special host, such as {@code
- * srv:_pg._tcp.example.com}. A separate subtype of {@link Destination} would break exhaustive switches in users'
- * programs.
+ * srv:_pg._tcp.example.com}. The colon distinguishes it from a host name. A separate subtype of {@link Destination}
+ * would break exhaustive switches in users' programs.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */

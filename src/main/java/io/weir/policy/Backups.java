@@ -31,9 +31,9 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. A peer's report that the target is unhealthy is ignored until this node
-         * confirms it. A false report could move traffic to a backup, and with {@code :failback false} it would stay
-         * there.
+         * Whether the target is available. It still is if only a peer reports a failure, or if its first check is
+         * pending. Otherwise a false alarm could move traffic to a backup, and with {@code :failback false} it would
+         * stay there.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

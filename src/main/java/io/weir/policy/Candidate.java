@@ -103,6 +103,7 @@ public record Candidate(
         return !exclusions.isEmpty() && exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
+    /** Whether the target is an unused backup or has weight 0. Such a target has no traffic to redistribute. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

@@ -75,7 +75,7 @@ public record Imbalance(List<Load> loads, int absent) {
      * number of connections that it lacks. All other targets get weight 0.
      *
      * @param isLeastConnections whether the proxy uses the least-connections algorithm. If so, underloaded targets keep
-     *     their normal weights, because that algorithm already prefers them
+     *     their normal weights, because that algorithm already prefers them, and higher weights would overfill them
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();

@@ -178,7 +178,10 @@ public final class Maglev {
             }
         }
 
-        /** Returns the multiplicative inverse of {@code number} modulo {@code prime}, by Euclidean division. */
+        /**
+         * Returns the multiplicative inverse of {@code number} modulo {@code prime}. From {@code p = (p / n) * n + p %
+         * n} follows {@code inverse(n) = -(p / n) * inverse(p % n)}, modulo p.
+         */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;
         }

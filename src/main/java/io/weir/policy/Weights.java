@@ -190,7 +190,10 @@ public final class Weights {
         return rejects ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
     }
 
-    /** Converts the weights to integers. If any is fractional, all are first scaled up to preserve precision. */
+    /**
+     * Converts the weights to integers. If any is fractional, all are first scaled up to preserve precision. Otherwise
+     * they stay unchanged, so that a healthy group has exactly its configured weights.
+     */
     private static int[] parts(double[] exact) {
         // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
         DoubleSummaryStatistics all = new DoubleSummaryStatistics();

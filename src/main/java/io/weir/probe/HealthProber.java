@@ -95,7 +95,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether the target's status was reset during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
-        /** Whether a check has failed since the target was last healthy. Faults in this host's network do not count. */
+        /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
         /** Whether a check has failed since the target was last healthy. Faults of this host's network do not count. */
@@ -128,7 +128,8 @@ public final class HealthProber implements AutoCloseable {
      * does.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns the initial status of a new target, for example its status before a restart
+     * @param known returns the initial status of a new target, for example its status before a restart. If that status
+     *     is healthy or unhealthy, the usual thresholds apply to changing it
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {

@@ -41,7 +41,8 @@ record MysqlCheck() implements Check {
     /**
      * The MySQL error codes with which a healthy server refuses a login. They mean: access denied (1045, 1698),
      * unavailable authentication method (1251, 1275, 1524), expired password (1820, 1862), TLS required (3159), and
-     * locked account (3118, 3955, 4150, 4151). An unknown user can get any of them.
+     * locked account (3118, 3955, 4150, 4151). An unknown user can get any of them, because the server picks a random
+     * authentication method.
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)

@@ -161,7 +161,8 @@ public final class FlowStream implements AutoCloseable {
      * The data path's request to send keepalive probes to both ends of a TCP connection. See {@code bpf/flow/probe.h}.
      *
      * @param source the client address and port as the target sees them
-     * @param target the target's address; empty in direct server return, or if the target is no longer known
+     * @param target the target's address; empty if the target is no longer known, and in direct server return, where
+     *     the target's socket uses the VIP
      * @param isDeleted whether this node has deleted the connection, so that both ends must be reset
      */
     public record ProbeRequest(

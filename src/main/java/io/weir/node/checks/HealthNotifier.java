@@ -62,7 +62,10 @@ public final class HealthNotifier {
         });
     }
 
-    /** Runs {@code :notify} for each target whose health has changed. A slow program may miss intermediate states. */
+    /**
+     * Runs {@code :notify} for each target whose health has changed. A slow program may miss intermediate states, but
+     * always gets the latest one.
+     */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         State state = engine.state();

@@ -127,7 +127,10 @@ final class NameLookups implements AutoCloseable {
                 .collect(Collectors.toMap(Named::host, Named::refresh, BinaryOperator.minBy(Duration::compareTo)));
     }
 
-    /** Sends a name's addresses to the engine. After a failed lookup, they may come from the DNS cache file. */
+    /**
+     * Sends a name's addresses to the engine. Does so even after a failed lookup, because they may come from the DNS
+     * cache file, which the engine cannot read.
+     */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {
             engine.report(

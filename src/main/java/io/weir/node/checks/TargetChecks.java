@@ -122,8 +122,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether a proxy's health checks can be reused. A proxy with host names needs new checks after any change, because
-     * the names may have new addresses.
+     * Whether a proxy's health checks can be reused. A checked proxy with host names needs new checks after any change,
+     * because the names may have new addresses.
      */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();

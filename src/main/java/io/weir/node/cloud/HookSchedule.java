@@ -60,7 +60,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the hook's current error. A failed {@code status} command is an error only after a {@code take} command.
+     * Returns the hook's current error. A nonzero exit of {@code status} is no error before {@code take} has run,
+     * because the addresses have not been moved yet.
      */
     Optional<String> failure() {
         return failure;
@@ -93,7 +94,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records a hook call that ended without an exit code. Such a call always counts as a failure. */
+    /** Records a hook call that ended without an exit code. This is always an error, as the routing is unknown. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");

@@ -130,7 +130,8 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Loads new target files and SRV names, resolves the hosts that they list, and reports the targets to the engine.
+     * Loads new target files and SRV names, waits for their host names to resolve, and reports the targets to the
+     * engine.
      *
      * @param hostsAndSources the files and SRV names; any plain host names among them are ignored
      * @return an error message for each file or SRV name that could not be loaded

@@ -126,7 +126,10 @@ final class WatchedSource {
         return hosts;
     }
 
-    /** Starts a background read of the target list, if one is due or urgent. See {@link #finishReading}. */
+    /**
+     * Starts a background read of the target list, if one is due or urgent. Never blocks; {@link #finishReading} takes
+     * the result.
+     */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
         boolean isDue = isUrgent || readAt.filter(last -> now - last < pause).isEmpty();

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
- * forwarding.
+ * forwarding. If it is unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
  *
  * @param passes tests whether the firewall lets a packet through
  * @param caveat a prefix for the warning, used if the firewall's rules cannot be read

@@ -95,8 +95,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>It may be unknown whether the rule matches. Such a rule is skipped if its outcome equals {@code wanted}.
-     * Otherwise the result is UNSURE.
+     * <p>It may be unknown whether the rule matches. Such a rule cannot prove the {@code wanted} outcome, so it is
+     * skipped if it gives that outcome. If it gives another outcome, the result is UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -17,6 +17,7 @@ public interface HostView {
 
     Map<String, Integer> interfaces();
 
+    /** Returns the subnets of each Ethernet interface, by interface name. */
     Map<String, Set<Cidr>> networks();
 
     /** Returns the outgoing interface for each target. Targets without a route are omitted. */

@@ -114,7 +114,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The engine replaces this map only when a target is added or removed. So a cheap != detects changes below.
+        // The engine replaces this map only when a target is added or removed. So compare the references first.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0

@@ -336,7 +336,7 @@ public final class ClusterService implements AutoCloseable {
 
     /**
      * Gives each node its own range of source NAT ports, in node id order. After a failover, new connections then
-     * cannot collide with unreplicated ones. A node that leaves keeps its range for the same reason.
+     * cannot collide with unreplicated ones. For the same reason, the ranges do not change when a node leaves.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

@@ -22,7 +22,10 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Makes the data path send new connections to the underloaded targets. Returns an error message on failure. */
+    /**
+     * Makes the data path send new connections to the underloaded targets, and waits until it does. Returns an error
+     * message on failure.
+     */
     Optional<String> update() {
         pools.forEach(pool -> pool.updatePreferred(isLeastConnections));
         return install(new Steering(pools.stream()
@@ -41,7 +44,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
         return error;
     }
 
-    /** Waits until the engine's state changes. Returns false after the deadline. */
+    /** Waits until the engine's state changes, which may free a lookup table. Returns false after the deadline. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The targets of one Maglev table, and their connection counts during a rebalance. IPv4 and IPv6 have separate pools.
+ * The targets of one lookup table, and their connection counts during a rebalance. IPv4 and IPv6 have separate pools.
  * Routes share a pool if they have the same targets and weights.
  */
 final class TargetPool {
@@ -91,7 +91,8 @@ final class TargetPool {
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
         // New weights need a new lookup table, so update them only when the set of underloaded targets changes. Until
-        // then the old weights stay correct, because each target gains connections in proportion to its weight.
+        // then the old weights stay correct, because each target gains connections in proportion to its weight. With
+        // least connections, the weights do not depend on the connection counts.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -76,8 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's cluster-wide settings were edited. They count as edited if they differ from all of these: the
-     * previous file ({@code known}), the running configuration ({@code served}) and the defaults.
+     * Whether the file's proxies or cluster-wide settings were edited. They count as edited if they differ from all of
+     * these: the previous file ({@code known}), the running configuration ({@code served}) and the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))

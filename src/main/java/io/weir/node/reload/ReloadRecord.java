@@ -105,7 +105,7 @@ public final class ReloadRecord {
         write(file, content.toList());
     }
 
-    /** Writes a reload's result, and tolerates write errors. The file is private, as it can contain an API key. */
+    /** Writes a file, and tolerates write errors. Only the owner may read it, as it can contain an API key. */
     private static void write(Path file, List<String> lines) {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }

@@ -42,7 +42,8 @@ final class StateFile {
 
         /**
          * Whether a state file with the given header may be restored. True if the host has rebooted, if this process
-         * took over a pinned data path, or if the header names the current configuration file.
+         * took over a pinned data path, or if the header names the current configuration file. After {@code weir
+         * detach} without a reboot, only that file's path identifies the instance.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
