@@ -189,7 +189,10 @@ static int age(void *map, const void *key, struct nat_entry *entry, const __u64 
 	return 0;
 }
 
-/* Sets each entry's last-seen time to a random point in the past second, to simulate steady traffic. */
+/*
+ * Sets each entry's last-seen time to a random point in the past second, to simulate steady traffic. For the reason,
+ * see age_flows() in table.bpf.c.
+ */
 SEC("xdp.frags")
 int age_entries(struct xdp_md *context)
 {

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * A running Weir node whose XDP program gets its packets from the packet generator, {@link Driver}. This class uses no
- * internal API to configure the node, so it also works with other versions of Weir.
+ * internal API to configure the node, so it also works with any other version of Weir that supports the requested
+ * forwarding mode.
  */
 final class DrivenNode implements AutoCloseable {
 

@@ -17,7 +17,10 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** The wall-clock timeout of a burst, as a multiple of the burst's CPU time budget. */
+    /**
+     * The wall-clock timeout of a burst, as a multiple of the burst's CPU time budget. It ends the burst if the thread
+     * gets little CPU.
+     */
     private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

@@ -12,8 +12,9 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. Some performance goals are multiples of this
- * latency, so that they scale with the machine's speed.
+ * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster on
+ * this machine. Some performance goals have no competitor or earlier release to compare with, so they are multiples of
+ * this latency.
  *
  * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
  *     virtual machine, which makes the goals too easy to meet

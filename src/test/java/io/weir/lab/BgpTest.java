@@ -299,7 +299,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_if_a_proxy_with_open_connections_is_missing_on_the_peer() throws Exception {
+    void standby_is_refused_only_while_a_proxy_with_open_connections_is_missing_on_the_peer() throws Exception {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
             // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
             // timeout expires.

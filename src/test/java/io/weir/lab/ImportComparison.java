@@ -274,7 +274,7 @@ final class ImportComparison {
 
     /**
      * Whether this is a generated server name with two extra labels, such as "b.a.example.com". Weir's wildcard
-     * "*.example.com" does not match such a name, so Weir may route it differently from HAProxy or nginx.
+     * "*.example.com" matches only one extra label, so Weir may route the name differently from HAProxy or nginx.
      */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);

@@ -134,8 +134,8 @@ abstract class OutsiderCases {
     void the_protect_targets_option_stops_a_neighbour_from_reaching_a_target_directly() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        // Restart the node, because it warns about directly reachable targets only at startup. The later tests in this
-        // class reuse the restarted node.
+        // Restart the node, because it warns about directly reachable targets only at startup. This test runs first, so
+        // that the other tests also check a node that has started with this configuration.
         node.process().stop();
         node.start(config(weir, node.settings()));
         node.process().await(line -> line.contains("reach every port of " + target));

@@ -54,7 +54,8 @@ abstract class PerDatagramCases {
 
         /**
          * Returns the VIP for this forwarding mode. Direct server return needs a separate VIP, because the servers also
-         * hold that address. If full NAT shared it, the servers would send their replies to themselves.
+         * hold that address. If full NAT used it as its source address, the servers would send their replies to
+         * themselves.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;

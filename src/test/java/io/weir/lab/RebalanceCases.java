@@ -64,7 +64,8 @@ abstract class RebalanceCases {
      * The test allows a 5 % error in each server's connection count, because a reset client may reconnect to an old
      * server.
      *
-     * <p>The chance of that is 2 in 4,099 per client, so the chance of a false test failure is below 1e-10.
+     * <p>That is rare: during a rebalance, the old servers have only 2 of the 4,099 lookup table slots. The chance of a
+     * false test failure is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

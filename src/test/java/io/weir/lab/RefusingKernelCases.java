@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests an upgrade in which the kernel rejects the new version's BPF programs. The running node acts as the old
- * version. The new version is a copy of Weir with an invalid BPF instruction.
+ * version, and the test stops it. The new version is a copy of Weir with an invalid BPF instruction.
  */
 abstract class RefusingKernelCases {
 

@@ -53,15 +53,15 @@ class SetupLabTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void an_haproxy_import_fails_if_the_peer_already_has_the_source_address(String source) {
+    void setup_from_an_haproxy_file_fails_if_the_peer_already_has_the_source_address(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
-    /** setup_from_an_haproxy_file_tolerates_an_address_conflict_if_the_peer_runs_weir */
+    /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void an_address_conflict_does_not_abort_an_haproxy_import_if_the_peer_runs_weir() throws IOException {
+    void setup_from_an_haproxy_file_only_warns_about_an_address_conflict_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();

@@ -84,7 +84,8 @@ final class Weir {
      * Forces the data path to flush its next hop cache, and waits for the flush. Afterwards, the data path uses the
      * host's current MTUs and routes.
      *
-     * <p>Any route change triggers a flush, so this method adds and removes a dummy route.
+     * <p>Any route change triggers a flush, but the flush for the caller's change may already be over. So this method
+     * adds and removes a dummy route.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

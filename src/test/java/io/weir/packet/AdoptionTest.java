@@ -52,7 +52,10 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /** Also checks that the refusal is temporary: the same flow can be migrated five seconds later. */
+    /**
+     * Also checks that the refusal is temporary: a new flow from the same client port can be migrated five seconds
+     * later.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
     void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests a race in which two CPUs process copies of the same SYN-ACK and ACK. One CPU runs the XDP program, whose fast
- * path reads flow records without a lock. The other CPU runs either the XDP or the TC program.
+ * path reads flow records without a lock. The other CPU runs either the XDP or the TC program. TC has no fast path.
  */
 @KernelTest
 class HandshakeRaceTest extends SurroundedTest {

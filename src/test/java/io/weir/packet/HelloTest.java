@@ -157,7 +157,7 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s, so that the clock never lands exactly on a timeout. That would
+                    // Pause for a multiple of 0.35 s, so that the clock is never close to a timeout. That would
                     // make the test flaky.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {

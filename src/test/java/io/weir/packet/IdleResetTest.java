@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_peer_can_delete_a_connection_that_is_active_on_this_node() {
+    void an_operator_on_a_peer_can_delete_a_connection_that_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** The minimum size of a Maglev table. The data path uses a group's target list only from this size up. */
+    /** The data path uses a group's target list only if its Maglev table has at least this many slots. */
     private static final int LISTED = 64;
 
     /**

@@ -26,7 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes. A guard probe is an empty SYN-ACK that checks whether a target still has a connection.
+ * Test cases for guard probes, which protect targets that expect the PROXY protocol. A guard probe is an empty SYN-ACK
+ * that checks whether a target still has a connection.
  *
  * <p>If the target may have closed its socket, the data path sends a probe instead of the client's packet. The client's
  * packet could otherwise open a new connection that lacks Weir's PROXY header.

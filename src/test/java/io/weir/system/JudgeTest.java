@@ -29,7 +29,7 @@ class JudgeTest {
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void session_persistence_allows_a_change_of_server_only_during_a_drain(
+    void a_change_of_server_violates_session_persistence_unless_a_drain_explains_it(
             double firstServed, double secondServed, boolean isViolation) {
         double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
         connect(1, drain - 1.0, drain + firstServed, 1);

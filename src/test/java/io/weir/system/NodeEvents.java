@@ -147,7 +147,7 @@ record NodeEvents(Site site, History history) {
             history.log(second + " takes the VIPs too");
             // Try to make clients and servers use different masters. All hosts now use the second master, which
             // announced the VIPs last. Expire the ARP entries on only one side (clients or servers), so that only that
-            // side can switch back to the first master.
+            // side can switch back to the first master. If both sides repeated ARP, they would pick the same master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

@@ -34,8 +34,9 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * If a node has at least this many connections, a rebalance must reset some. Fewer connections may already count as
-     * balanced, because Weir tolerates a difference of one.
+     * The test first closes all connections of one server. If a service still has at least this many connections per
+     * node, the rebalance must reset some. Fewer connections may already count as balanced, because Weir tolerates a
+     * difference of one.
      */
     private static final int ENOUGH = 6;
 

@@ -81,7 +81,8 @@ record Scenario(
      * Inserts random faults ("accidents") between the scenario's events. Scenarios with configuration revisions are
      * rare, so they get more faults.
      *
-     * <p>The method uses its own random generator, so that the rest of the scenario stays the same.
+     * <p>The method uses its own random generator and adds no other features, so that the rest of the scenario stays
+     * the same.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

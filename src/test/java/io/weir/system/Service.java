@@ -162,7 +162,8 @@ record Service(int number, Set<Feature> features) {
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
      * <p>A source address must be able to fail over. On a single switch, Weir uses a VIP as the source. If no VIP is in
-     * the targets' address family, an explicit address is needed.
+     * the targets' address family, Weir would use the node's own address, which does not move. So an explicit address
+     * is needed.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -17,8 +17,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. If the limit counts attempts, this method takes a token. If it counts
-     * handshakes, {@link #completes} takes the token later.
+     * Whether the rate limit allows a new flow. If the limit counts attempts, this method takes the tokens. If it
+     * counts completed handshakes, {@link #completes} takes them later.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
