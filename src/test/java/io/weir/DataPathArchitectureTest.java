@@ -71,7 +71,7 @@ final class DataPathArchitectureTest {
                         file.endsWith(".h") && !ONLY_AT_XDP.matcher(file).matches())
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
-        // If a.h starts by including b.h, then compiling a.h also tests b.h. So skip b.h.
+        // If a.h starts by including b.h, then compiling a.h also proves that b.h compiles alone. So skip b.h.
         List<String> leading = headers.stream()
                 .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
@@ -134,8 +134,8 @@ final class DataPathArchitectureTest {
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         words.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // Use -Xclang for the second and later headers, so that one clang process compiles them all. By default, clang
-        // starts one process per file.
+        // Use -Xclang for the second and later headers, so that one clang process compiles them all, each on its own.
+        // By default, clang starts one process per file.
         words.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(words.toArray(String[]::new));

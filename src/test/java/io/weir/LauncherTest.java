@@ -275,8 +275,8 @@ class LauncherTest {
     }
 
     /**
-     * The launcher fails in both cases, because this test omits its helper scripts. If it gets as far as "No such
-     * file", it has accepted the source tree's owner.
+     * The error "No such file" means that the launcher has accepted the source tree's owner. It then fails to load its
+     * other scripts, which this test omits.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

@@ -88,7 +88,8 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void undo_renames_the_state_files_that_are_no_longer_needed(String before, String kept) throws IOException {
+    void undo_renames_the_state_files_that_the_restored_configuration_does_not_need(String before, String kept)
+            throws IOException {
         write("weir/weir.edn", before);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");

@@ -62,7 +62,8 @@ class StoredListTest {
 
     /**
      * A cluster-wide configuration must not name files outside the node's configuration directory. This test tries to
-     * get around that rule with "." or ".." in the path of an access list.
+     * get around that rule with "." or ".." in the path of an access list. Weir must refuse the path, even though the
+     * configuration embeds a copy of the list.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

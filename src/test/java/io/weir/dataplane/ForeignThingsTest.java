@@ -67,7 +67,8 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // A second detach must also keep the clsact qdisc, because Weir no longer owns it.
+        // A second detach must also keep the clsact qdisc. Weir removes the qdisc only if it has a record of creating
+        // it, and the first detach deleted that record.
         assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

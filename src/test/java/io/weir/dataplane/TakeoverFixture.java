@@ -103,8 +103,8 @@ abstract class TakeoverFixture {
      */
     boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // Stub programs load faster. They suffice if the simulated crash comes before REPLACED, the step that attaches
-        // the new programs.
+        // Stub programs load faster, but forward nothing. They suffice if the simulated crash comes before REPLACED,
+        // the step that attaches the new programs.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

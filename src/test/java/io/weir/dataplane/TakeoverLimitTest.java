@@ -44,7 +44,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
     @Order(2)
-    void a_restart_applies_a_new_connection_limit_even_after_an_interrupted_migration() throws Exception {
+    void a_restart_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
         List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
         killAfter(killedAfter, lab.settings().withMaxConnections(2000));
         assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();

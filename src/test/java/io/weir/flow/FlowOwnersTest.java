@@ -42,7 +42,7 @@ class FlowOwnersTest {
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
             three.packet(7);
-            one.packet(7); // nodes one and three now both forward flow 7
+            one.packet(7); // both nodes forward flow 7; the last node to report it counts as its owner
             nodes.run(Duration.ofSeconds(1));
         }
         nodes.leave(one);

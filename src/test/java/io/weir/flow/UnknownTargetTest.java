@@ -47,7 +47,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void a_backup_node_can_take_over_only_after_a_reload_adds_its_missing_target() {
+    void reloading_the_backup_unblocks_failover_only_if_the_reload_adds_the_missing_target() {
         backup.exchange.configured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();

@@ -35,7 +35,7 @@ class RunnerTest {
     Path logs;
 
     @Test
-    void the_report_counts_all_failures_and_hides_the_output_of_passing_tests() throws Exception {
+    void the_report_counts_all_failures_and_hides_the_output_of_passing_classes() throws Exception {
         Report report = run("!#is_excluded_by_name", Crashing.class, Failing.class, Invalid.class, Passing.class);
 
         assertThat(report.printSummary(true)).isFalse();
@@ -89,7 +89,7 @@ class RunnerTest {
     }
 
     @Test
-    void each_test_class_is_scheduled_only_once() {
+    void each_class_is_scheduled_once_and_lab_tests_are_taken_only_from_the_front() {
         Schedule schedule = new Schedule(List.of(RunnerTest.class, Passing.class, Lab.class));
         assertThat(schedule.takeFromBack()).contains(RunnerTest.class);
         assertThat(schedule.takeFromBack()).isEmpty();

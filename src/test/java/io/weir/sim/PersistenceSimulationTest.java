@@ -63,7 +63,7 @@ class PersistenceSimulationTest {
     }
 
     @Test
-    void all_nodes_eventually_have_the_same_session_persistence_entries() {
+    void all_nodes_eventually_have_the_latest_persistence_entry_of_each_client() {
         Seed.times(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {

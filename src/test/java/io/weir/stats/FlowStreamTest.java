@@ -110,7 +110,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_failed_or_closed_subscriber_does_not_affect_other_subscribers() throws Exception {
+    void a_throwing_observer_or_a_closed_subscription_does_not_affect_other_subscribers() throws Exception {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };

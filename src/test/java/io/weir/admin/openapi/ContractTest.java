@@ -257,7 +257,7 @@ class ContractTest {
             contract.assertFits(
                     contract.answerOf(operation, response.statusCode()), Rig.json(response), call.toString());
         }
-        assertThat(unused).containsExactly("GET /api/v1/events"); // that route is tested in EventsTest
+        assertThat(unused).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
     }
 
     @Test

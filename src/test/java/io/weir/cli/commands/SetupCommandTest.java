@@ -142,7 +142,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void backend_setup_advice_is_printed_only_when_joining_a_dsr_cluster(String options, boolean isMentioned) {
+    void a_join_prints_backend_setup_advice_only_if_the_cluster_uses_dsr(String options, boolean isMentioned) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));

@@ -49,7 +49,7 @@ class SetupHostTest {
     }
 
     @Test
-    @Tag("lab") // needs root and the system user "bird"
+    @Tag("lab") // needs root and the user "bird", which Debian's BIRD package creates
     void bird_configuration_files_are_written_without_following_symlinks() throws IOException {
         UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
         Path secret = Files.writeString(etc.resolve("shadow"), "secret");

@@ -79,7 +79,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_keeps_counting_a_peers_connections_for_40_seconds_after_the_peer_shuts_down() {
+    void a_drain_keeps_counting_a_peers_connections_for_40_seconds_after_its_clean_shutdown() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.left(PEER, at(1_000));

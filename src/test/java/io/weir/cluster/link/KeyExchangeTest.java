@@ -98,7 +98,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_handshake_with_a_wrong_key_is_refused_before_any_public_key_operation() {
+    void a_wrong_key_with_the_right_key_id_is_refused_before_any_public_key_operation() {
         byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
         byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));

@@ -239,7 +239,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peers_are_not_notified_when_health_checks_open_a_circuit_breaker() {
+    void an_open_circuit_breaker_is_reported_to_peers_unless_health_checks_opened_it() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));

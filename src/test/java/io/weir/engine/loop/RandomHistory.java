@@ -307,8 +307,8 @@ final class RandomHistory {
     /**
      * Returns a listener key that ignores the protocol, by always setting it to TCP.
      *
-     * <p>This avoids false errors while a proxy changes from TCP to UDP, because the old TCP listener may then use the
-     * new routes.
+     * <p>This avoids false errors while a proxy changes from TCP to UDP, because the old TCP listener may briefly use
+     * the new routes.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -143,7 +143,7 @@ class DiscoveryTest {
     }
 
     @Test
-    void an_oversized_srv_answer_is_reported_and_ignored() {
+    void an_srv_answer_with_too_many_targets_is_reported_and_ignored() {
         dns.serve("1 5 80 a. 10.0.0.1");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);

@@ -27,7 +27,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_time_to_load_the_data_path_does_not_count_towards_the_initial_sync_timeout() {
+    void the_time_to_load_the_data_path_does_not_count_towards_the_timeout_for_a_stalled_sync() {
         InitialSync sync = started(false);
         now += InitialSync.STALL_TIMEOUT.toNanos();
         assertThat(sync.behind()).isPresent();

@@ -128,7 +128,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void without_vrrp_a_VIP_is_reported_as_missing_if_no_host_has_it() {
+    void without_a_vrrp_role_a_VIP_is_reported_as_missing_if_no_host_has_it() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);

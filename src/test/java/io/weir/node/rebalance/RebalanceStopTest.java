@@ -95,7 +95,7 @@ class RebalanceStopTest extends RebalanceFixture {
         "refusal, a new connection to 10.0.0.3:8080 has failed",
         "shutdown, node is stopping"
     })
-    void a_rebalance_stops_on_a_reload_a_failover_a_refused_connection_or_a_shutdown(String event, String message) {
+    void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
         int[] before = table();
         RunningRebalance rebalance = steering();
         switch (event) {

@@ -238,7 +238,7 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // The node discards the saved drain in only one case: it starts with another configuration file, in the same
+        // A process counts as another instance only if it starts with another configuration file, in the same
         // boot, and without pinned BPF maps.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
