@@ -1,6 +1,7 @@
 package io.weir.flow;
 
 import io.weir.model.NodeId;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -8,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The stub that runs if flow replication is disabled. It sends SILENCE frames, which tell peers to drop their replicas
- * of this node's flows. It also answers every frame with SILENCE, in case a peer has missed or forgotten the first one.
+ * of this node's flows. It repeats SILENCE if a peer keeps replicating, because that peer may have missed the frame.
  */
 public final class DisabledReplication implements Replication {
 
@@ -26,7 +27,10 @@ public final class DisabledReplication implements Replication {
 
     @Override
     public void frame(NodeId peer, byte[] frame) {
-        Optional.ofNullable(links.get(peer)).ifPresent(DisabledReplication::sendSilence);
+        // Never answer SILENCE. Otherwise two nodes without replication would answer each other forever.
+        if (!Arrays.equals(frame, FlowFrameWriter.write(FlowFrame.Silence.FRAME))) {
+            Optional.ofNullable(links.get(peer)).ifPresent(DisabledReplication::sendSilence);
+        }
     }
 
     @Override
