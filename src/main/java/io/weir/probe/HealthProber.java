@@ -109,6 +109,18 @@ public final class HealthProber implements AutoCloseable {
                     : new HealthTrack(probe.check(), known, 0, 0, OptionalLong.empty());
         }
 
+        /**
+         * If this host's link returns during a check, the check goes unanswered and seems to be the target's fault.
+         * The link event can arrive too late to set {@link #hasRouteChanged}.
+         */
+        boolean mayHaveBegunWithoutLink(CheckResult result) {
+            return track.status() == Status.UNHEALTHY
+                    && last.orElse(null) instanceof CheckResult.Failed previous
+                    && previous.error().isLocalFault()
+                    && result instanceof CheckResult.Failed failed
+                    && (failed.error() == CheckError.TIMEOUT || failed.error() == CheckError.NO_ROUTE);
+        }
+
         void setProbe(Probe other) {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
@@ -258,6 +270,9 @@ public final class HealthProber implements AutoCloseable {
         runner.done(target);
         boolean isOutdated = result instanceof CheckResult.Passed ? entry.isOutdated : entry.hasRouteChanged;
         if (isOutdated || !entry.probe.equals(probe)) {
+            runner.beginNow(target);
+        } else if (entry.mayHaveBegunWithoutLink(result)) {
+            entry.last = Optional.of(result); // so that the check is repeated only once
             runner.beginNow(target);
         } else {
             entry.last = Optional.of(result);

@@ -202,6 +202,24 @@ class HealthProberTest {
         assertThat(world.results).containsExactly(passed());
     }
 
+    @ParameterizedTest
+    @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
+    void the_first_unanswered_check_after_a_link_failure_is_repeated_once(CheckError error, boolean isTargetUp) {
+        world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
+        world.prober.setTargets(one(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
+        world.pass(5000);
+        world.results.clear();
+        world.answer(TARGET, failed(error));
+        world.prober.checkUnreachableTargets();
+
+        CheckResult second = isTargetUp ? passed() : failed(error);
+        world.answer(TARGET, second);
+        world.pass(2000);
+
+        assertThat(world.results).containsExactly(second);
+        assertThat(world.statuses(TARGET)).endsWith(isTargetUp ? Status.HEALTHY : Status.UNHEALTHY);
+    }
+
     @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
