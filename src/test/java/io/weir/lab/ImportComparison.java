@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
@@ -273,11 +274,16 @@ final class ImportComparison {
     }
 
     /**
-     * Whether this is a generated server name with two extra labels, such as "b.a.example.com". Weir's wildcard
-     * "*.example.com" matches only one extra label, so Weir may route the name differently from HAProxy or nginx.
+     * Whether a name has several labels in place of a route's wildcard, as "b.a.example.com" has for "*.example.com".
+     * Weir's wildcard matches only one label, so Weir may route the name differently from HAProxy or nginx.
      */
     private boolean isLonger(String name) {
-        return name.startsWith("b.a.") && !network.serverNames.contains(name);
+        return !network.serverNames.contains(name)
+                && desired.proxies().stream()
+                        .flatMap(proxy -> proxy.sniRoutes().stream())
+                        .map(route -> route.hostname())
+                        .filter(hostname -> hostname.startsWith("*."))
+                        .anyMatch(wildcard -> name.matches(".+\\..+" + Pattern.quote(wildcard.substring(1))));
     }
 
     private boolean isOnBalancer(String answer) {

@@ -159,7 +159,10 @@ final class MockServer implements AutoCloseable {
     }
 
     private void check(Socket socket, Request request, List<Reply> replies) throws IOException {
-        if (!replies.isEmpty()) {
+        boolean isHttpRequest = request.text().matches("(?s)\\w+ \\S+ HTTP/1.*");
+        // Two proxies can check the same port, one with HTTP and one with send/expect steps.
+        boolean isHttpCheck = isHttpRequest && checks.expected().stream().anyMatch(MockServer::isHttp);
+        if (!replies.isEmpty() && !isHttpCheck) {
             for (int i = 0; i < replies.size(); i++) {
                 if (i > 0 && replies.get(i).followsRequest()) {
                     read(socket);
@@ -167,7 +170,7 @@ final class MockServer implements AutoCloseable {
                 write(socket, replies.get(i).text());
             }
             socket.getInputStream().readAllBytes();
-        } else if (request.text().matches("(?s)\\w+ \\S+ HTTP/1.*")) {
+        } else if (isHttpRequest) {
             String[] words = request.text().split(" ");
             String version =
                     request.header().isEmpty() ? "" : "+" + request.header().substring(0, 2);
