@@ -312,8 +312,15 @@ class BgpTest {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
-                        .hasMessageContaining("lb-2 lacks some of this node's connections");
+                // The router can have lb-2's route before lb-2 reports itself ready. Until then, standby is refused for
+                // another reason.
+                Await.until(
+                        "standby is refused because of the missing connections",
+                        Duration.ofMinutes(1),
+                        () -> assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
+                                .actual()
+                                .getMessage()
+                                .contains("lb-2 lacks some of this node's connections"));
             }
             Await.until(
                     "the closed connections no longer block standby",
