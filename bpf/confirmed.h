@@ -102,8 +102,7 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 	enum direction direction;
 	struct flow *flow;
 
-	if (!scratch || !settings || !bucket ||
-	    !has_key(bucket, way_of(id), &scratch->entry, DIRECTION_FORWARD, CONFIRMED))
+	if (!scratch || !bucket || !has_key(bucket, way_of(id), &scratch->entry, DIRECTION_FORWARD, CONFIRMED))
 		return STEP_TRANSLATE;
 	flow = &bucket->flows[way_of(id)];
 	direction = scratch->rewrite.direction;
@@ -123,7 +122,7 @@ static __always_inline bool needs_new_selection(const struct flow *flow, const s
 {
 	const struct settings *settings = settings_find();
 
-	return flow->flags & FLOW_RESET && service && settings && (service->retries || is_pooled(service, settings));
+	return flow->flags & FLOW_RESET && service && (service->retries || is_pooled(service, settings));
 }
 
 static __always_inline bool is_past_timeout(const struct flow *flow)
@@ -245,7 +244,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
 	const struct packet *packet;
 
-	if (!flow || !settings)
+	if (!flow)
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	/*
@@ -361,7 +360,7 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 	struct flow *flow = scratch ? flow_at(scratch->id) : NULL;
 	struct packet *packet;
 
-	if (!flow || !settings || must_defer_for_vlan(scratch))
+	if (!flow || must_defer_for_vlan(scratch))
 		return STEP_DEFER;
 	if (reply_belongs_to_newer_flow(scratch, flow))
 		return without_confirmed_flow(scratch);

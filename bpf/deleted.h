@@ -64,7 +64,7 @@ __noinline bool find_deleted(hook_context *context, struct scratch *scratch)
 	struct flow *flow;
 	int id;
 
-	if (!scratch || !settings || is_udp(&scratch->packet))
+	if (!scratch || is_udp(&scratch->packet))
 		return false;
 	entry = &scratch->entry;
 	id = flow_find(entry, entry->direction, REPLACED);

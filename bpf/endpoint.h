@@ -104,6 +104,8 @@ static __always_inline bool is_for_own_server_inline(hook_context *context, cons
 		return false;
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return same_address(packet->key.source, packet->key.destination);
+	if (settings_find()->no_server_macs)
+		return false;
 	__builtin_memcpy(key.vip, packet->key.destination, sizeof(key.vip));
 	__builtin_memcpy(key.mac, ethernet->h_source, sizeof(key.mac));
 	key.family = packet->family;

@@ -90,7 +90,7 @@ __noinline enum reason explain_target(hook_context *context, struct scratch *scr
 	struct question *question = question_find();
 	enum reason reason;
 
-	if (!scratch || !settings || !question)
+	if (!scratch || !question)
 		return REASON_NO_TARGET;
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason)
@@ -105,7 +105,7 @@ __noinline enum reason explain_limits(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return REASON_NONE;
 	if (settings->flags & SETTINGS_LIMIT_SOURCES && limit_applies(true, &scratch->entry, settings) &&
 	    !limit_source(&scratch->entry, settings, LIMIT_PEEK))

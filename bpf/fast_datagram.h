@@ -171,7 +171,7 @@ __noinline int forward_datagram(hook_context *context, __u32 family)
 	const struct service *service;
 	struct packet *packet;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return FAST_FLOW;
 	packet = &scratch->packet;
 	if (family == FAMILY_V4 ? !read_opening_packet(context, packet, FAMILY_V4, DIRECTION_FORWARD, settings) :

@@ -301,7 +301,7 @@ static __always_inline int forward_with_new_header_inline(hook_context *context,
 	struct fast_route route;
 	struct rewrite rewrite;
 
-	if (!settings || !found.flow || !frame)
+	if (!found.flow || !frame)
 		return SLOW_PATH;
 	found.flow = load_after(word, found.flow);
 	if (direction == DIRECTION_REPLY)

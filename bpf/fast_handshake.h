@@ -120,7 +120,7 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	struct flow update;
 	bool is_written;
 
-	if (!settings || state_of(word) != FLOW_SYN_SENT || !begin_read(&read, id, word, settings))
+	if (state_of(word) != FLOW_SYN_SENT || !begin_read(&read, id, word, settings))
 		return false;
 	/*
 	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached next hop. If it arrives
@@ -205,7 +205,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	const __u32 now = jiffies();
 	struct flow copy;
 
-	if (!settings || !begin_read(&read, id, word, settings))
+	if (!begin_read(&read, id, word, settings))
 		return false;
 	counters = counters_of(read.flow->target);
 	if (!counters || !target_hop_is_fresh(counters, settings, now) ||

@@ -90,9 +90,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	struct packet *packet;
 	__u32 index = 0;
 
-	if (!scratch || !settings ||
-	    !(family == FAMILY_V4 ? read_syn(context, scratch, FAMILY_V4, settings) :
-				    read_syn(context, scratch, FAMILY_V6, settings)))
+	if (!scratch || !(family == FAMILY_V4 ? read_syn(context, scratch, FAMILY_V4, settings) :
+						read_syn(context, scratch, FAMILY_V6, settings)))
 		return SLOW_PATH;
 	entry = &scratch->entry;
 	packet = &scratch->packet;

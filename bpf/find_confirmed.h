@@ -73,7 +73,7 @@ __noinline enum step find_confirmed(hook_context *context, struct scratch *scrat
 	enum direction direction;
 	int id = NO_FLOW;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	scratch->may_be_request = !hook_is_egress(&scratch->packet) && may_be_request(settings, &scratch->packet.key);
 	scratch->may_be_reply = from_target_port(&scratch->packet.key);

@@ -103,7 +103,7 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	struct flow_key error;
 	bool is_found = false;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return false;
 	error = scratch->packet.key;
 	scratch->packet.key = scratch->quote.key;

@@ -82,7 +82,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	enum reason reason;
 	bool needs_record;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	if (!(settings->datagram_ports & datagram_port_bit(entry->flow.vip_port)))

@@ -140,7 +140,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	struct packet *packet;
 	bool movable, served, taken;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	packet = &scratch->packet;
@@ -191,7 +191,7 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 	enum reason reason;
 	__u32 chosen;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
@@ -308,7 +308,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	enum reason reason;
 	__u32 retries;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	is_retry = is_retry_due(scratch, settings);
 	was_silent = !scratch->entry.flow.answered;
@@ -346,7 +346,7 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 	enum insert_result result;
 	int position;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	position = mode_reserve_source(context, scratch, settings);
 	if (position < 0)

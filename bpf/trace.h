@@ -28,7 +28,7 @@ static __always_inline bool is_tracing(void)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && settings->trace_until;
+	return settings->trace_until;
 }
 
 /*
@@ -201,9 +201,9 @@ static __always_inline bool trace_is_active(void)
 {
 	struct settings *settings = (struct settings *)settings_find();
 
-	if (settings && (__s32)(settings->trace_until - jiffies()) < 0)
+	if ((__s32)(settings->trace_until - jiffies()) < 0)
 		settings->trace_until = 0;
-	return settings && settings->trace_until;
+	return settings->trace_until;
 }
 
 /*
@@ -216,7 +216,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	const struct settings *settings = settings_find();
 	enum step step;
 
-	if (!scratch || !tracing || !settings)
+	if (!scratch || !tracing)
 		return false;
 	tracing->is_active = false;
 	if (!trace_is_active())
@@ -247,7 +247,7 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 	struct tracing *tracing = tracing_find();
 	struct trace *trace;
 
-	if (!scratch || !settings || !tracing || !tracing->is_active)
+	if (!scratch || !tracing || !tracing->is_active)
 		return 0;
 	tracing->is_active = false;
 	trace = &tracing->trace;

@@ -162,8 +162,7 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	struct announcement_key key = {};
 	enum resolution resolution;
 
-	if (!packet || !ethernet || !settings || !settings->replicates || !(ethernet->h_dest[0] & 1) ||
-	    packet->flags & PACKET_VLAN)
+	if (!packet || !ethernet || !settings->replicates || !(ethernet->h_dest[0] & 1) || packet->flags & PACKET_VLAN)
 		return false;
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :

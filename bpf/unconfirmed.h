@@ -77,7 +77,7 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 	struct flow_entry *entry;
 	bool is_direct = false;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = packet_key(scratch, DIRECTION_REPLY);
 	if (record_read(entry, DIRECTION_REPLY, HALF_OPEN)) {
@@ -220,7 +220,7 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 	struct flow_entry *entry;
 	enum reason reason;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	if (mode_hands_over_flow(&scratch->packet, &entry->flow, DIRECTION_FORWARD))
@@ -268,7 +268,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	struct flow_entry *entry;
 	struct packet *packet;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	entry = &scratch->entry;
 	packet = &scratch->packet;

@@ -198,7 +198,7 @@ __noinline int flow_examine(__u32 id)
 	__u8 protocol;
 	__u64 word;
 
-	if (!settings || !expiry || !flow)
+	if (!expiry || !flow)
 		return 0;
 	word = flow_word(flow);
 	protocol = flow->protocol;
@@ -262,7 +262,7 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 	const struct settings *settings = settings_find();
 	struct flow *flow = flow_at(id);
 
-	if (!settings || !flow || flow->protocol != IPPROTO_TCP || !is_in(CONFIRMED | REPLACED, flow->state))
+	if (!flow || flow->protocol != IPPROTO_TCP || !is_in(CONFIRMED | REPLACED, flow->state))
 		return false;
 	if (!is_open(flow, flow_word(flow)) && !was_deleted(flow, flow_word(flow))) {
 		probe_cancel(flow);
@@ -303,7 +303,7 @@ __noinline int bucket_examine(__u32 number)
 	__u32 index = number, now = jiffies(), timeout;
 	struct flow_bucket *bucket = bpf_map_lookup_elem(&flows, &index);
 
-	if (!bucket || !settings)
+	if (!bucket)
 		return 0;
 	timeout = settings->udp_timeout < settings->established_timeout ? settings->udp_timeout :
 									  settings->established_timeout;
@@ -342,8 +342,6 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 
 	(void)map;
 	(void)key;
-	if (!settings)
-		return 0;
 	expiry->jiffies = now;
 	expiry->slices++;
 	for (__u32 i = 0; i < SLICE && i < settings->buckets && !is_expiry_paused(settings, now); i++) {

@@ -57,7 +57,7 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 
-	if (!settings || is_expiry_paused(settings, jiffies()))
+	if (is_expiry_paused(settings, jiffies()))
 		return true;
 	entry_from_key(&scratch->entry, scratch->packet.family, &scratch->packet.key, DIRECTION_FORWARD);
 	return flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED | HALF_OPEN | SHADOWED) >= 0;
@@ -124,7 +124,7 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 	const struct service *service;
 	struct packet *packet;
 
-	if (!settings || !scratch || !binding)
+	if (!scratch || !binding)
 		return BIND_DROP;
 	packet = &scratch->packet;
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_REPLY);

@@ -95,7 +95,7 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 	struct rewrite *rewrite;
 	struct packet *packet;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return false;
 	packet = &scratch->packet;
 	rewrite = &scratch->rewrite;
@@ -131,7 +131,7 @@ __noinline bool is_translated_request(struct scratch *scratch)
 	const struct settings *settings = settings_find();
 	struct packet *packet;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return false;
 	packet = &scratch->packet;
 	if (packet->interface == LOOPBACK_INTERFACE || packet->family != FAMILY_V4)

@@ -47,8 +47,6 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	const struct settings *settings = settings_find();
 	int verdict;
 
-	if (unlikely(!settings))
-		return XDP_PASS;
 	/* Test for two rare cases with a single branch: special interfaces (such as bond members), and tracing. */
 	if (unlikely(settings->special_interfaces | settings->trace_until)) {
 		const void *frame = packet_at(context, 0, ETH_HLEN);

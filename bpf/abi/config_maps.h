@@ -192,6 +192,12 @@ struct {
 } settings SEC(".maps");
 
 /*
+ * The only element of the map "settings". A global variable has a constant address, so it needs neither a lookup nor a
+ * register. User space makes libbpf use that map for the section .bss, so there must be no other global variable.
+ */
+struct settings settings_value;
+
+/*
  * The MAC addresses of other backend servers, for direct server return. User space fills this map only if this host is
  * both a load balancer and a backend server for the same VIP.
  *

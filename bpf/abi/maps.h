@@ -234,12 +234,10 @@ struct {
 	__type(value, __u64);
 } events_lost SEC(".maps");
 
-/* Accessors for the maps that have one element. */
+/* Accessors for the maps that have one element. Unlike the others, settings_find() needs no NULL check. */
 static __always_inline const struct settings *settings_find(void)
 {
-	__u32 zero = 0;
-
-	return bpf_map_lookup_elem(&settings, &zero);
+	return &settings_value;
 }
 
 static __always_inline struct scratch *scratch_find(void)

@@ -200,8 +200,10 @@ struct settings {
 	 * record first. A wrong bit only makes the lookup a little slower.
 	 */
 	__u64 cross_family_listeners;
+	__u32 no_server_macs; /* nonzero if the map "server_macs" is empty, so that new flows can skip the lookup */
+	__u32 pad;
 };
-WEIR_ASSERT_SIZE(struct settings, 312);
+WEIR_ASSERT_SIZE(struct settings, 320);
 
 /*
  * The state of the queue in which IP fragments wait for their datagram's first fragment. The queue is a veth pair, see

@@ -274,7 +274,7 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	enum confirm_result result;
 	__u8 state;
 
-	if (!entry || !settings)
+	if (!entry)
 		return CONFIRM_TABLE_FULL;
 	state = entry->flow.state;
 	result = flow_confirm(entry, word, settings);

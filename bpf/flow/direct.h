@@ -75,7 +75,7 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 	struct direct_connection first = {}, *known;
 	const struct packet *packet;
 
-	if (!settings || !tcp)
+	if (!tcp)
 		return 0;
 	packet = &scratch->packet;
 	first.seen = jiffies();
@@ -134,8 +134,6 @@ static __always_inline bool matches_direct_connection(hook_context *context, str
 	const struct direct_connection *known;
 	struct flow_key key;
 
-	if (!settings)
-		return false;
 	key = packet->key;
 	known = bpf_map_lookup_elem(&direct_connections, &key);
 	if (!known ||

@@ -43,7 +43,7 @@ __noinline int entry_locate_by_target(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
 
-	if (!entry || !settings)
+	if (!entry)
 		return 0;
 	entry->home =
 		flow_home(settings, target_salt(settings, entry->flow.address, entry->flow.port), entry->flow.family,

@@ -58,7 +58,7 @@ static __always_inline bool wants_events(void)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && settings->flags & SETTINGS_EVENTS;
+	return settings->flags & SETTINGS_EVENTS;
 }
 
 /* Writes an event for the flow with this id. The event gets the flow's own flags, plus those in "flags". */
@@ -99,7 +99,7 @@ static __always_inline void report_close_flags(__u32 id)
 {
 	const struct settings *settings = settings_find();
 
-	if (settings && settings->replicates)
+	if (settings->replicates)
 		report_flow(id, EVENT_CLOSE_FLAGS, 0, 0);
 }
 

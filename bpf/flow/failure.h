@@ -110,7 +110,7 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	const struct settings *settings = settings_find();
 	struct failure *failure;
 
-	if (!entry || !settings || is_repeated_failure(entry, attempt, settings))
+	if (!entry || is_repeated_failure(entry, attempt, settings))
 		return 0;
 	count_failure((struct failure_key){ .proxy = proxy, .target = entry->flow.target, .kind = kind });
 	failure = budget_take(kind, FAILURES_A_SECOND, settings) ? bpf_ringbuf_reserve(&failures, sizeof(*failure), 0) :

@@ -70,7 +70,7 @@ __noinline int wait_for_replica(struct scratch *scratch)
 	__u32 now = jiffies();
 	__u64 hash;
 
-	if (!scratch || !settings || !settings->replicates || !has_had_peer())
+	if (!scratch || !settings->replicates || !has_had_peer())
 		return 0;
 	key = &scratch->packet.key;
 	hash = hash_mix(settings->table_key, (__u32)key->source_port << 16 | key->destination_port);

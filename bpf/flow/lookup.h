@@ -78,12 +78,10 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 __noinline bool record_matches(struct flow_entry *entry, __u32 id, enum direction direction, __u32 states)
 {
 	const struct flow_bucket *bucket = bucket_of(id);
-	const struct settings *settings;
 
 	if (!entry || !bucket || !has_key(bucket, way_of(id), entry, direction, states))
 		return false;
-	settings = settings_find(); /* fetching the settings this late saves BPF stack space */
-	return settings && !has_timed_out(&bucket->flows[way_of(id)], settings, jiffies());
+	return !has_timed_out(&bucket->flows[way_of(id)], settings_find(), jiffies());
 }
 
 /*

@@ -56,7 +56,7 @@ __noinline int persistence_note(__u32 id)
 	struct persistence *stored, latest;
 	struct persistence_key key;
 
-	options = bucket && settings ? options_of(flow_proxy(&bucket->flows[way_of(id)]), settings) : NULL;
+	options = bucket ? options_of(flow_proxy(&bucket->flows[way_of(id)]), settings) : NULL;
 	if (!options || !options->persistence_timeout_sec)
 		return 0;
 	persistence_describe(&key, &latest, bucket, id, options);

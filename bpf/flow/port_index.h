@@ -187,7 +187,7 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 __noinline int port_search(struct port_key *key)
 {
 	const struct settings *settings = settings_find();
-	__u32 first = key && settings ? port_home(settings, key) >> SLOT_BITS << SLOT_BITS : 0;
+	__u32 first = key ? port_home(settings, key) >> SLOT_BITS << SLOT_BITS : 0;
 	struct port_set *set = port_set_of(first);
 	int reserved = NO_SLOT, vacant = NO_SLOT;
 
@@ -245,7 +245,7 @@ __noinline enum slot_use slot_use(__u64 word)
 	const struct settings *settings = settings_find();
 	union slot_word read = { .word = word };
 
-	if (!settings || read.slot.flow == PORT_RESERVED || slot_holder(read.slot))
+	if (read.slot.flow == PORT_RESERVED || slot_holder(read.slot))
 		return SLOT_TAKEN;
 	return is_in_time_wait(read.slot, settings) ? SLOT_TIME_WAIT : SLOT_VACANT;
 }
@@ -302,7 +302,7 @@ static __always_inline int slot_reserve(struct port_set *set, __u32 position, un
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {
 	const struct settings *settings = settings_find();
-	__u32 home = key && settings ? port_home(settings, key) : 0, reservations;
+	__u32 home = key ? port_home(settings, key) : 0, reservations;
 	struct port_set *set = port_set_of(home);
 	union slot_word before;
 	int position;

@@ -27,7 +27,7 @@ __noinline bool record_copy(struct flow_entry *entry, enum direction direction, 
 	bool found;
 	__u64 way;
 
-	if (!bucket || !settings)
+	if (!bucket)
 		return false;
 	way = way_of(entry->id);
 	flow = &bucket->flows[way];
@@ -257,7 +257,7 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 	__u32 now = jiffies();
 	bool is_vacant, v6;
 
-	if (!entry || !bucket || !settings)
+	if (!entry || !bucket)
 		return false;
 	v6 = record_family(&entry->flow) == FAMILY_V6;
 	bpf_spin_lock(&bucket->lock);

@@ -331,8 +331,6 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 	const struct proxy_options *options;
 	__u32 own;
 
-	if (!settings)
-		return 0;
 	if (state == FLOW_CLOSING)
 		return settings->closing_timeout;
 	options = options_of(proxy, settings);

@@ -22,7 +22,7 @@ __noinline int challenge_number(struct flow_key *key)
 	const struct settings *settings = settings_find();
 	struct siphash hash;
 
-	if (!key || !settings)
+	if (!key)
 		return 0;
 	hash = siphash_begin((__u64[2]){ settings->table_key, ~settings->table_key });
 	for (int i = 0; i < 4; i++)
@@ -51,7 +51,7 @@ static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, 
 __noinline bool is_proven(struct flow_key *key)
 {
 	const struct settings *settings = settings_find();
-	__u32 present = 0, *proof = key && settings ? proof_find(key->source, &present, settings) : NULL;
+	__u32 present = 0, *proof = key ? proof_find(key->source, &present, settings) : NULL;
 
 	return proof && present - *proof <= 1;
 }
@@ -65,7 +65,7 @@ __noinline bool challenge_accept(struct flow_key *key, __u32 sequence)
 	const struct settings *settings = settings_find();
 	__u32 present, *proof;
 
-	if (!key || !settings || sequence != (__u32)challenge_number(key))
+	if (!key || sequence != (__u32)challenge_number(key))
 		return false;
 	proof = proof_find(key->source, &present, settings);
 	if (proof)

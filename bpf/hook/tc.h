@@ -144,7 +144,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	enum reason obstacle = REASON_NONE;
 	struct packet *packet;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	/*

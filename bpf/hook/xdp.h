@@ -115,7 +115,7 @@ __noinline enum step xdp_translate(hook_context *context, struct scratch *scratc
 {
 	const struct settings *settings = settings_find();
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return STEP_DEFER;
 	count_packet(scratch, settings);
 	if (!mode_apply(context, scratch, true))

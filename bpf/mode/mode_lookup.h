@@ -32,7 +32,7 @@ __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flo
 {
 	const struct settings *settings = settings_find();
 
-	if (!entry || !key || !settings)
+	if (!entry || !key)
 		return 0;
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, key) &&
 	    full_nat_reply_key(entry, family, key)) {

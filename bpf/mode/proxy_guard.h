@@ -96,7 +96,7 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 	const struct settings *settings = settings_find();
 	const struct tcphdr *tcp;
 
-	if (!packet || !flow || !settings || packet->tcp_flags & TCP_RST)
+	if (!packet || !flow || packet->tcp_flags & TCP_RST)
 		return false;
 	if (flow->flags & FLOW_RESET || (packet->tcp_flags & (TCP_SYN | TCP_ACK)) == TCP_SYN)
 		return true;
@@ -141,7 +141,7 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 {
 	const struct settings *settings = settings_find();
 
-	if (!packet || !flow || !settings)
+	if (!packet || !flow)
 		return 0;
 	if (direction == DIRECTION_FORWARD)
 		guard_note_client_fin(context, packet, flow);
@@ -190,7 +190,7 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	struct flow_entry *entry;
 	__u8 flags;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return false;
 	entry = &scratch->entry;
 	flags = scratch->packet.tcp_flags;

@@ -47,7 +47,7 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	struct waiting_line *queue = fragment_queue_find();
 	__u32 now = jiffies();
 
-	if (!settings || !queue || !queue->interface)
+	if (!queue || !queue->interface)
 		return false;
 	/*
 	 * Reset the queue's packet count after a second without activity. Queued packets keep updating queue->seen, so
@@ -109,7 +109,7 @@ static __always_inline int queue_poll(hook_context *context, struct scratch *scr
 	__u32 now = jiffies(), waited = elapsed(context->cb[WAITING_SINCE], now);
 	bool must_wait;
 
-	if (!queue || !settings)
+	if (!queue)
 		return TC_ACT_SHOT;
 	must_wait =
 		is_later_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);

@@ -136,7 +136,7 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 	const struct settings *settings = settings_find();
 	__u32 interface;
 
-	if (!packet || !settings || !(settings->flags & SETTINGS_PROTECT))
+	if (!packet || !(settings->flags & SETTINGS_PROTECT))
 		return false;
 	interface = packet->interface;
 	if (!bpf_map_lookup_elem(&client_links, &interface))

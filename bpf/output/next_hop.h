@@ -124,9 +124,9 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
 	long result = bpf_fib_lookup(context, fib, sizeof(*fib), 0);
-	const struct settings *settings = result == BPF_FIB_LKUP_RET_FWD_DISABLED ? settings_find() : NULL;
+	const struct settings *settings = settings_find();
 
-	if (!settings || !settings->route_interface)
+	if (result != BPF_FIB_LKUP_RET_FWD_DISABLED || !settings->route_interface)
 		return result;
 	fib->ifindex = settings->route_interface;
 	return bpf_fib_lookup(context, fib, sizeof(*fib), 0);
@@ -193,7 +193,7 @@ __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 
-	if (scratch && settings)
+	if (scratch)
 		hop_resolve(context, &scratch->packet, &scratch->rewrite, settings);
 	return 0;
 }

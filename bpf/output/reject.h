@@ -185,7 +185,7 @@ __noinline int answer_icmp(hook_context *context, struct packet *packet, enum re
 	__u32 header, quoted;
 	bool v4;
 
-	if (!answer || !packet || !settings ||
+	if (!answer || !packet ||
 	    !limit_take(&answer->full_at, ANSWER_RATE, settings->hz, settings->hz * (__u64)ANSWER_RATE, LIMIT_TAKE))
 		return 0;
 	v4 = packet->family == FAMILY_V4;

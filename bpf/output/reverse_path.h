@@ -58,7 +58,7 @@ __noinline bool is_from_target(hook_context *context, struct packet *packet, __u
 	const struct target *target;
 	__u32 arrival, expected;
 
-	if (!packet || !settings)
+	if (!packet)
 		return false;
 	arrival = bond_of(context->ingress_ifindex);
 	/* A packet that this host has sent cannot be forged, and has no incoming interface to check. */

@@ -63,9 +63,7 @@ static __always_inline struct fragment *fragment_find(const struct packet *packe
 	struct fragment_key key = fragment_key_of(packet);
 	struct fragment *fragment = bpf_map_lookup_elem(&fragments, &key);
 
-	return fragment && settings && elapsed(fragment->seen, jiffies()) <= FRAGMENT_SECONDS * settings->hz ?
-		       fragment :
-		       NULL;
+	return fragment && elapsed(fragment->seen, jiffies()) <= FRAGMENT_SECONDS * settings->hz ? fragment : NULL;
 }
 
 __noinline bool fragment_is_given_up(struct packet *packet)

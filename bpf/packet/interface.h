@@ -29,7 +29,7 @@ static __always_inline bool is_special_interface(__u32 interface)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && is_special_in(settings, interface);
+	return is_special_in(settings, interface);
 }
 
 /*

@@ -118,7 +118,7 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 	bool was_sent, has_data, is_below;
 	struct flow *flow;
 
-	if (!tcp || !settings)
+	if (!tcp)
 		return scratch ? refuse(scratch, REASON_HEADER_PENDING) : STEP_DEFER;
 	flow = &scratch->entry.flow;
 	was_sent = flow->answered & ANSWERED_HEADER;

@@ -139,7 +139,7 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 {
 	const struct settings *settings = settings_find();
 
-	if (!entry || !settings)
+	if (!entry)
 		return REASON_NONE;
 	if (settings->flags & SETTINGS_LIMIT_SOURCES && !source_has_paid && !limit_allows_new(true, entry, settings))
 		return REASON_SOURCE_LIMITED;
@@ -163,7 +163,7 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 {
 	const struct settings *settings = settings_find();
 
-	if (!entry || !settings)
+	if (!entry)
 		return REASON_NONE;
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;
@@ -184,7 +184,7 @@ __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();
 
-	if (!entry || !settings)
+	if (!entry)
 		return false;
 	return is_target_full(entry->flow.target, settings) ||
 	       (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_allows_new(false, entry, settings));

@@ -67,7 +67,7 @@ static __always_inline bool may_be_in_range(__be16 port)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
+	return settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
 }
 
 /* Returns the bit that stands for this port in the 64-bit mask settings.datagram_ports. */
@@ -80,7 +80,7 @@ static __always_inline bool has_retiring_links(void)
 {
 	const struct settings *settings = settings_find();
 
-	return settings && settings->flags & SETTINGS_RETIRING;
+	return settings->flags & SETTINGS_RETIRING;
 }
 
 /*

@@ -43,7 +43,7 @@ __noinline int keyed_hash(struct packet *packet, bool client_only)
 	const struct flow_key *key;
 	struct siphash hash;
 
-	if (!packet || !settings)
+	if (!packet)
 		return 0;
 	key = &packet->key;
 	hash = siphash_begin(settings->hash_key);

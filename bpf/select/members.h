@@ -169,7 +169,7 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	const struct service *service;
 	struct choice choice;
 
-	if (!packet || !settings)
+	if (!packet)
 		return false;
 	service = listener_find(packet);
 	/*

@@ -92,7 +92,7 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 	struct persistence *stored;
 	int index;
 
-	if (!packet || !service || !choice || !settings)
+	if (!packet || !service || !choice)
 		return -1;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
 	stored = bpf_map_lookup_elem(&persistence, &key);
@@ -123,7 +123,7 @@ __noinline int search_by_client(struct packet *packet, struct service *service, 
 	const struct settings *settings = settings_find();
 	struct persistence_key key;
 
-	if (!packet || !service || !choice || !settings)
+	if (!packet || !service || !choice)
 		return 0;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
 	choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);

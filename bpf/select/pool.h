@@ -175,7 +175,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	const __u64 *turn;
 	bool is_least;
 
-	if (!packet || !service || !choice || !settings)
+	if (!packet || !service || !choice)
 		return -REASON_NO_TARGET;
 	/*
 	 * A non-SYN TCP packet belongs to an existing connection, so guess which target it had. Prefer the client's
@@ -228,7 +228,7 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 	struct first_choice *first;
 	__u64 *turn;
 
-	if (!packet || !service || !choice || !settings)
+	if (!packet || !service || !choice)
 		return 0;
 	turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	if (turn)

@@ -33,9 +33,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&
 	    address_is_loopback(packet->family, packet->key.source))
 		return true;
-	if (!packet || !settings ||
-	    (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY && reason != REASON_OWN_CLIENT &&
-	     reason != REASON_TARGET_FULL))
+	if (!packet || (reason != REASON_NO_TARGET && reason != REASON_NO_TARGET_OF_FAMILY &&
+			reason != REASON_OWN_CLIENT && reason != REASON_TARGET_FULL))
 		return false;
 	service = listener_find(packet);
 	return service && service->flags & SERVICE_REJECT &&

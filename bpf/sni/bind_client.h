@@ -17,8 +17,7 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 {
 	const struct settings *settings = settings_find();
 
-	return settings && scratch && settings->flags & SETTINGS_LIMIT_SOURCES &&
-	       !limit_source(&scratch->entry, settings, action);
+	return scratch && settings->flags & SETTINGS_LIMIT_SOURCES && !limit_source(&scratch->entry, settings, action);
 }
 
 /*
@@ -67,7 +66,7 @@ __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scra
 	const struct target_options *learnt;
 	struct packet *packet;
 
-	if (!settings || !scratch || !binding)
+	if (!scratch || !binding)
 		return BIND_DROP;
 	packet = &scratch->packet;
 	learnt = target_options_of(binding->proxy, packet->family);
@@ -169,7 +168,7 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	__u32 offset;
 	int id;
 
-	if (!settings || !scratch || !binding || !(binding->flags & SERVICE_SNI) || !is_plain_ack(&binding->in))
+	if (!scratch || !binding || !(binding->flags & SERVICE_SNI) || !is_plain_ack(&binding->in))
 		return COOKIE_NONE;
 	offset = cookie_offset(&scratch->packet.key, &binding->in, cookie_period(binding->timeout, settings));
 	id = flow_find(&scratch->entry, DIRECTION_FORWARD,
@@ -247,7 +246,7 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	struct packet *packet;
 	struct hello *hello;
 
-	if (!settings || !scratch || !binding)
+	if (!scratch || !binding)
 		return BIND_DROP;
 	packet = &scratch->packet;
 	binding->way = hello_allocate(binding->hash, binding->way, binding->in.acknowledgment - 1);
@@ -326,7 +325,7 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 	const struct settings *settings = settings_find();
 	struct hello *hello = current_hello(binding);
 
-	if (!settings || !scratch || !binding || !hello)
+	if (!scratch || !binding || !hello)
 		return BIND_DROP;
 	if (binding->in.flags & TCP_RST) {
 		bool has_target = hello->stage != STAGE_READING;
@@ -368,7 +367,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 	struct hello *hello = current_hello(binding);
 	__u32 scale;
 
-	if (!settings || !scratch || !binding || !hello)
+	if (!scratch || !binding || !hello)
 		return BIND_DROP;
 	binding->has_route = hello->outcome == HELLO_ROUTED && sni_route_find(hello);
 	hello->route = binding->has_route ? route_hash(&binding->name) : 0;

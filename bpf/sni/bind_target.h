@@ -146,7 +146,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	struct flow_entry *entry;
 	enum reason reason;
 
-	if (!settings || !scratch || !hello || !syn_ack)
+	if (!scratch || !hello || !syn_ack)
 		return REASON_HELLO_DROPPED;
 	entry = &scratch->entry;
 	reason = limit_check_handshake(entry, true);
@@ -182,7 +182,7 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 	struct target_options *learnt = hello ? target_options_of(hello->proxy, hello->arrival.family) : NULL;
 	const struct settings *settings = settings_find();
 
-	if (!learnt || !settings || !syn_ack)
+	if (!learnt || !syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*

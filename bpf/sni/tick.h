@@ -57,7 +57,7 @@ __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 	const struct settings *settings = settings_find();
 	struct hello *hello = hello_at(set, way);
 
-	if (!settings || !hello || hello->stage == STAGE_DONE || !is_due(hello->due))
+	if (!hello || hello->stage == STAGE_DONE || !is_due(hello->due))
 		return 0;
 	if (hello->wakeups && !is_due(hello->woken + settings->hz))
 		return 0;

@@ -118,7 +118,7 @@ __noinline int add(void)
 	const struct settings *settings = settings_find();
 	struct walk *walk = walk_find();
 
-	if (!walk || !settings)
+	if (!walk)
 		return 0;
 	aim(walk, walk->next);
 	if (walk->targets)
@@ -159,7 +159,7 @@ __noinline int look_once(bool really)
 	struct short_key key;
 	struct flow_home home;
 
-	if (!walk || !settings)
+	if (!walk)
 		return 0;
 	entry = &walk->entry;
 	aim(walk, random_next(&walk->random) & walk->mask);

@@ -79,11 +79,27 @@ static void print_log_end(void)
 	printf("%s\n", at);
 }
 
+/* Returns the descriptor of the existing map that an object must use in place of this map, or -1 if there is none. */
+static int shared_map(const struct bpf_map *map)
+{
+	LIBBPF_OPTS(bpf_map_create_opts, options, .map_flags = BPF_F_MMAPABLE);
+	const struct bpf_map *loaded = map_of(bpf_map__name(map));
+	static int settings = -1;
+
+	if (!bpf_map__is_internal(map) && strcmp(bpf_map__name(map), "settings"))
+		return loaded ? bpf_map__fd(loaded) : -1;
+	/* The internal map .bss and the map "settings" must be one map; see bpf/abi/config_maps.h. */
+	if (settings < 0)
+		settings = bpf_map_create(BPF_MAP_TYPE_ARRAY, "settings", sizeof(__u32), bpf_map__value_size(map), 1,
+					  &options);
+	return settings;
+}
+
 /* Opens a BPF object file, and makes it share the maps of the objects that are already loaded. */
 static struct bpf_object *open_object(const char *directory, const char *name)
 {
 	struct bpf_object *object;
-	struct bpf_map *map, *shared;
+	struct bpf_map *map;
 	char path[256];
 
 	snprintf(path, sizeof(path), "%s/%s.bpf.o", directory, name);
@@ -92,8 +108,9 @@ static struct bpf_object *open_object(const char *directory, const char *name)
 		return NULL;
 	bpf_object__for_each_map(map, object)
 	{
-		shared = map_of(bpf_map__name(map));
-		if (shared && bpf_map__reuse_fd(map, bpf_map__fd(shared)))
+		const int shared = shared_map(map);
+
+		if (shared >= 0 && bpf_map__reuse_fd(map, shared))
 			printf("FAIL cannot share %s\n", bpf_map__name(map));
 	}
 	return object;

@@ -1,5 +1,8 @@
 package io.weir.bench;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
@@ -44,6 +47,10 @@ final class BenchObject implements AutoCloseable {
         try (BpfObject object = BpfObject.open(name, elf)) {
             sizes.forEach((map, entries) -> object.map(map).maxEntries(entries));
             shared.forEach((map, existing) -> object.map(map).reuse(existing));
+            // The objects of earlier releases have no global variable for the settings.
+            if (shared.containsKey(MapShape.SETTINGS) && new String(elf, ISO_8859_1).contains("settings_value")) {
+                object.globalVariables().reuse(shared.get(MapShape.SETTINGS));
+            }
             object.load();
             for (Btf.MapDeclaration map : loaded.btf.maps()) {
                 loaded.maps.put(map.name(), object.map(map.name()).loaded());

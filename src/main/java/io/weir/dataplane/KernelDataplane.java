@@ -238,7 +238,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * of the VIP. Thread-safe.
      */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
-        KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
+        KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));
     }
 
     /**

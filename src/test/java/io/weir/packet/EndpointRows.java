@@ -13,7 +13,6 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
@@ -199,7 +198,7 @@ final class EndpointRows {
     static void servesWithPeer(Story story) {
         story.forwardBy(Modes.of(Flag.DSR));
         HostTables.writeServerMacs(
-                story.path().objects().map(MapShape.SERVER_MACS),
+                story.path().objects(),
                 Map.of(VIP.address(story.family()), List.of(PEER.mac().bytes())));
     }
 

@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.HostTables;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
@@ -68,7 +69,7 @@ final class Installation implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             settings(setup, arena);
             links(arena);
-            DataPathTables.deleteAll(map(MapShape.SERVER_MACS));
+            HostTables.writeServerMacs(this::map, Map.of());
             targets(arena);
             groups(setup, arena);
             routes(setup, arena);

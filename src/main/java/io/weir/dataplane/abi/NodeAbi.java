@@ -131,6 +131,7 @@ public final class NodeAbi {
         public static final Field ROUTE_INTERFACE = LAYOUT.field("route_interface");
         public static final Field PROXY_OPTIONS = LAYOUT.field("proxy_options");
         public static final Field LOCAL_MACS = LAYOUT.field("local_macs");
+        public static final Field NO_SERVER_MACS = LAYOUT.field("no_server_macs");
 
         private Settings() {}
     }

@@ -1,6 +1,7 @@
 package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.host.KernelRequirements;
@@ -257,6 +258,9 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
                 } else {
                     map.reuse(known);
                 }
+            }
+            if (!wanted.isEmpty()) {
+                object.globalVariables().reuse(map(MapShape.SETTINGS)); // see settings_value in config_maps.h
             }
             programs(name).forEach(program -> object.program(program).autoload(wanted.contains(program)));
             object.load();

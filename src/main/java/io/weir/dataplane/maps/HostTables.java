@@ -132,7 +132,7 @@ public final class HostTables {
     }
 
     /** For each VIP, stores the MAC addresses of its remote servers. See {@code bpf/endpoint.h}. Thread-safe. */
-    public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
+    public static void writeServerMacs(BpfMaps maps, Map<IpAddress, List<byte[]>> macs) {
         List<MemorySegment> wanted = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {
             MemorySegment struct = ServerMac.LAYOUT.allocate();
@@ -140,6 +140,9 @@ public final class HostTables {
             struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
             wanted.add(struct);
         }));
-        map.replaceKeys(wanted, Function.identity());
+        try (SettingsTable settings = new SettingsTable(maps.map(MapShape.SETTINGS))) {
+            settings.writeHasServerMacs(!wanted.isEmpty());
+        }
+        maps.map(MapShape.SERVER_MACS).replaceKeys(wanted, Function.identity());
     }
 }

@@ -206,6 +206,10 @@ public final class SettingsTable implements AutoCloseable {
         write(Settings.PROXY_OPTIONS, has ? 1 : 0);
     }
 
+    void writeHasServerMacs(boolean has) {
+        write(Settings.NO_SERVER_MACS, has ? 0 : 1);
+    }
+
     void writePortSets(int sets) {
         write(Settings.PORT_SETS, sets);
     }

@@ -97,6 +97,11 @@ public final class BpfObject implements AutoCloseable {
         return new ObjectMap(mapName, find(FIND_MAP, "map", mapName));
     }
 
+    /** Returns the map in which libbpf stores the global variables that have no initial value. */
+    public ObjectMap globalVariables() {
+        return map(".bss");
+    }
+
     public ObjectProgram program(String programName) {
         return new ObjectProgram(programName, find(FIND_PROGRAM, "program", programName));
     }
