@@ -37,7 +37,7 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Picks a random NAT source port for the flow. Returns the hash bucket (struct port_set) in which the port must be
+ * Picks a NAT source port for the flow. Returns the hash bucket (struct port_set) in which the port must be
  * reserved, and stores the port's preferred slot in *home.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,

@@ -10,6 +10,8 @@
 
 /* clang-format off */
 
+#define PORT_ROTATIONS 16
+
 /*
  * The connection counts of one target, summed over all proxies and CPUs; see select/load.h. The struct fills a cache
  * line.
@@ -23,7 +25,10 @@ struct load {
 	 * and pending[1] those from the second before.
 	 */
 	__s32 pending[2];
-	__u32 pad[11];
+	/* The state of the source port rotation, see mode/port_rotation.h. All zeros: no port has been chosen yet. */
+	__u32 port_secret;
+	__u16 port_counters[PORT_ROTATIONS]; /* by flow.source % PORT_ROTATIONS */
+	__u32 pad[2];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
 

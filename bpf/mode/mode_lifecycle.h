@@ -103,7 +103,7 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	const struct tcphdr *tcp;
 	struct flow *flow;
 
-	if (!scratch || !settings || !target)
+	if (!scratch || !target)
 		return REASON_NO_TARGET;
 	flow = &scratch->entry.flow;
 	flags = scratch->service.flags;
@@ -170,13 +170,10 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
-/*
- * Gives a full NAT flow a random source port, without checking that the port is free. Sets the port to 0 if the random
- * choice falls outside the allowed range.
- */
+/* Gives a full NAT flow a source port, without checking that the port is free. The port is 0 if none was found. */
 static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
 {
-	entry->flow.source_port = bpf_htons(random_source_port(settings));
+	entry->flow.source_port = bpf_htons(first_source_port(&entry->flow, settings));
 	if (is_own_vip(entry))
 		entry->flow.source = SOURCE_VIP;
 }

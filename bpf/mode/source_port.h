@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the source port of a new flow. A search tries random ports (RFC 6056) and takes the port with the lowest cost
- * (see enum port_cost).
+ * Chooses the source port of a new flow. A search tries the port that port_rotation.h proposes, and then random ports
+ * (RFC 6056). It takes the port with the lowest cost (see enum port_cost).
  *
  * If the target closes a connection before the client does, the target keeps the source port in TIME-WAIT. It then
  * accepts a new SYN from that port only under two conditions (RFC 6191). The sequence number must be higher than the
@@ -17,6 +17,7 @@
 
 #include "flow/confirm.h"
 #include "flow/syn_challenge.h"
+#include "mode/port_rotation.h"
 #include "select/listener.h"
 
 /*
@@ -69,7 +70,7 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 	struct port_key key;
 	int position;
 
-	if (!flow || !settings)
+	if (!flow)
 		return 0;
 	key = port_key_of(flow);
 	position = port_search(&key);
@@ -141,21 +142,6 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 }
 
 /*
- * Returns a random source port in host byte order. If the nodes of a cluster divide the ports among themselves, the
- * port is from this node's share. Returns 0 if the chosen number is not an allowed source port.
- */
-static __always_inline __u32 random_source_port(const struct settings *settings)
-{
-	__u32 port = settings->ports_first + (bpf_get_prandom_u32() * (__u64)settings->ports_count >> 32);
-	__u32 shares = settings->port_shares;
-
-	port = wrap_port(port);
-	if (shares > 1)
-		port += settings->port_share - port % shares;
-	return is_source_port(port, settings) ? port : 0;
-}
-
-/*
  * Picks one of the listener's :source-addresses by a hash of the client's address, and returns its index. A client thus
  * keeps its NAT address while that has free ports. After every ADDRESS_TRIES failed ports, the next address is picked.
  */
@@ -190,7 +176,7 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	return offer;
 }
 
-/* Evaluates one more random source port, and returns whether the search can stop. */
+/* Evaluates one more source port, and returns whether the search can stop. */
 __noinline bool port_try(struct scratch *scratch, __u32 try)
 {
 	const struct settings *settings = settings_find();
@@ -198,12 +184,12 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	struct port_offer offer;
 	struct flow *flow;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return true;
 	flow = &scratch->entry.flow;
 	choice = &scratch->ports;
 	flow->source = listed_source(&scratch->service, flow, try) ?: flow->source;
-	flow->source_port = bpf_htons(random_source_port(settings));
+	flow->source_port = bpf_htons(try ? random_source_port(settings) : first_source_port(flow, settings));
 	offer = port_examine(scratch, settings);
 	if (offer.cost < choice->cheapest.cost)
 		choice->cheapest = offer;
@@ -303,7 +289,7 @@ __noinline int port_choose(struct scratch *scratch)
 	struct flow *flow;
 	__u32 *flooded;
 
-	if (!scratch || !settings)
+	if (!scratch)
 		return NO_SLOT;
 	flow = &scratch->entry.flow;
 	flooded = &scratch->ports.flooded[flow->target % FLOODED_TARGETS];

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs random sequences of connections that compete for a few NAT source ports, and compares the results with a model.
- * The model cannot predict the port, because the data path picks it at random. So the model reads the port from the
+ * The model cannot predict the port, because the data path shuffles the ports. So the model reads the port from the
  * forwarded SYN, and checks that the port was available.
  */
 @KernelTest
