@@ -62,18 +62,18 @@
         <artifactId>maven-resources-plugin</artifactId>
         <version>3.5.0</version>
       </plugin>
-      <!-- Generates the sources for the packet reasons, and compiles the data path unless weir has done so. -->
+      <!-- Generates sources from the headers in bpf/abi, and compiles the data path unless weir has done so. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
           <execution>
-            <id>reasons</id>
+            <id>abi</id>
             <phase>generate-sources</phase>
             <goals><goal>run</goal></goals>
             <configuration>
-              <target><exec executable="bash" failonerror="true"><arg value="${project.basedir}/src/launcher/reasons.sh"/></exec></target>
+              <target><exec executable="bash" failonerror="true"><arg value="${project.basedir}/src/launcher/generate.sh"/></exec></target>
             </configuration>
           </execution>
           <execution>

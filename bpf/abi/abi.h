@@ -15,8 +15,8 @@
  * - The numbers of states, directions and flags never change, because flows are copied from one version to the next.
  * - Comments are aligned in columns, so the formatter is disabled in the included headers.
  *
- * The Java classes in io.weir.dataplane.abi name the fields that the node uses. A test fails if a struct or enum of
- * these headers is missing from weir_abi.bpf.c.
+ * src/launcher/generate.sh generates the Java names of these structs, fields and constants. A test fails if a struct or
+ * enum of these headers is missing from weir_abi.bpf.c.
  */
 #ifndef WEIR_ABI_ABI_H
 #define WEIR_ABI_ABI_H

@@ -31,7 +31,7 @@ final class Sweep implements AutoCloseable {
             shared.put(map.name(), weir.map(map.name()));
         }
         object = BenchObject.load("sweep", Map.of(), shared, "sweep_slice");
-        expiry = weir.map(MapShape.EXPIRY);
+        expiry = weir.map(MapShape.EXPIRY_STATE);
     }
 
     /** The CPU time in milliseconds to scan the whole table. */

@@ -3,8 +3,8 @@ package io.weir.bench;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
-import io.weir.dataplane.abi.FlowRecords;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -221,10 +221,10 @@ final class WeirTables implements AutoCloseable {
 
     /** Fills in the interface, MAC addresses and MTU that a flow uses for packets to its client. */
     private void writeHop(MemorySegment hop) {
-        FlowRecords.Hop.INTERFACE.set(hop, wire.clientSide());
-        put(FlowRecords.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
-        put(FlowRecords.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
-        FlowRecords.Hop.MTU.set(hop, 1500);
+        TargetAbi.Hop.INTERFACE.set(hop, wire.clientSide());
+        put(TargetAbi.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
+        put(TargetAbi.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
+        TargetAbi.Hop.MTU.set(hop, 1500);
     }
 
     /**
@@ -290,8 +290,8 @@ final class WeirTables implements AutoCloseable {
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .put(mac)
                 .getLong(0);
-        long macKey = NodeAbi.localMacKey(interfaceIndex, bits);
-        NodeAbi.Settings.LOCAL_MACS.set(settings, NodeAbi.localMacSlot(interfaceIndex), macKey);
+        long macKey = Abi.localMacKey(interfaceIndex, bits);
+        NodeAbi.Settings.LOCAL_MACS.set(settings, Abi.localMacSlot(interfaceIndex), macKey);
         map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, macKey), number(1));
     }
 
@@ -310,9 +310,8 @@ final class WeirTables implements AutoCloseable {
     }
 
     private static void writePort(MappedArray ports, int port, long bits) {
-        int word = port / ServiceAbi.PORTS_IN_WORD;
-        ports.writeLong(
-                word, 0, ports.readLong(word, 0) | bits << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD));
+        int word = port / Abi.PORTS_IN_WORD;
+        ports.writeLong(word, 0, ports.readLong(word, 0) | bits << Abi.PORT_BITS * (port % Abi.PORTS_IN_WORD));
     }
 
     void writeEndpoint(int index, Addresses net, int port) {

@@ -3,6 +3,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -137,7 +138,8 @@ abstract class TakeoverFixture {
                             .toList());
             assertThat(lab.inside("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
             assertThat(names(lab.pins())).as(when).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
-            assertThat(names(lab.pins().resolve(AbiCheck.hash()))).hasSize(MapShape.ALL.size());
+            assertThat(names(lab.pins().resolve(AbiCheck.hash())))
+                    .hasSize(Abi.maps().size());
             assertThat(dataplane.flowsOn(1)).as(when).isEqualTo(conversations.size());
             assertThat(expiryPausedUntil()).as(when).isZero();
         }

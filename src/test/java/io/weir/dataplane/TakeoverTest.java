@@ -163,7 +163,7 @@ class TakeoverTest extends TakeoverFixture {
         if (step != Step.COPIED && step != Step.EXPIRY) {
             return;
         }
-        try (BpfMap expiry = BpfMap.open(before.resolve(MapShape.EXPIRY));
+        try (BpfMap expiry = BpfMap.open(before.resolve(MapShape.EXPIRY_STATE));
                 BpfMap parameters = BpfMap.open(before.resolve(MapShape.SETTINGS));
                 SettingsTable settings = new SettingsTable(parameters)) {
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
@@ -216,7 +216,7 @@ class TakeoverTest extends TakeoverFixture {
                 .filter(MapSets::isSet)
                 .toList();
         for (Path set : sets) {
-            try (BpfMap expiry = BpfMap.open(set.resolve(MapShape.EXPIRY));
+            try (BpfMap expiry = BpfMap.open(set.resolve(MapShape.EXPIRY_STATE));
                     BpfMap map = BpfMap.open(set.resolve(MapShape.SETTINGS));
                     MappedArray memory = map.map();
                     SettingsTable settings = new SettingsTable(map)) {

@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.BaseAbi;
 import io.weir.dataplane.abi.Field;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -12,7 +12,7 @@ final class Addresses {
     private Addresses() {}
 
     static int number(Family family) {
-        return family == Family.V4 ? Abi.FAMILY_V4 : Abi.FAMILY_V6;
+        return family == Family.V4 ? BaseAbi.FAMILY_V4 : BaseAbi.FAMILY_V6;
     }
 
     /** Writes an address to a struct field. IPv4 uses the field's first 32-bit word, and IPv6 uses all four. */

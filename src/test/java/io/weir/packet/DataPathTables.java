@@ -141,15 +141,15 @@ public final class DataPathTables implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment expiry = expiry(arena);
             NodeAbi.Expiry.FLOWS.set(expiry, flows);
-            NodeAbi.Expiry.LAYOUT.field("datagrams").set(expiry, 0);
-            map(MapShape.EXPIRY).update(Installation.number(0, arena), expiry);
+            NodeAbi.Expiry.DATAGRAMS.set(expiry, 0);
+            map(MapShape.EXPIRY_STATE).update(Installation.number(0, arena), expiry);
         }
     }
 
     /** Reads the state of the flow expiry timer from its BPF map. */
     public MemorySegment expiry(Arena arena) {
         MemorySegment value = NodeAbi.Expiry.LAYOUT.allocate(arena);
-        map(MapShape.EXPIRY).lookup(Installation.number(0, arena), value);
+        map(MapShape.EXPIRY_STATE).lookup(Installation.number(0, arena), value);
         return value;
     }
 
@@ -160,7 +160,7 @@ public final class DataPathTables implements AutoCloseable {
             ways(index, bucket, record -> age(record, jiffies));
             map(MapShape.FLOWS).put(index, bucket);
         }));
-        rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowRecords.Fragment.SEEN, fragment, jiffies));
+        rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowAbi.Fragment.SEEN, fragment, jiffies));
         rewrite(
                 map(MapShape.PERSISTENCE),
                 stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
@@ -181,7 +181,7 @@ public final class DataPathTables implements AutoCloseable {
             // In a UDP flow, ACKNOWLEDGMENT is a timestamp too: the time of the last target availability check.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
-        earlier(FlowAbi.Flow.LAYOUT.field("hop_checked"), flow, jiffies / MOMENT);
+        earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
 
     /**
@@ -277,10 +277,7 @@ public final class DataPathTables implements AutoCloseable {
         BpfMap counters = map(MapShape.TARGET_COUNTERS);
         TargetArrays.rewrite(counters, value -> {
             for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
-                earlier(
-                        TargetAbi.TargetCounters.LAYOUT.field("hop_checked"),
-                        value.asSlice(cpu * counters.cpuStride()),
-                        jiffies);
+                earlier(TargetAbi.TargetCounters.HOP_CHECKED, value.asSlice(cpu * counters.cpuStride()), jiffies);
             }
         });
     }

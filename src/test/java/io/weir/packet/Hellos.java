@@ -6,7 +6,7 @@ import static io.weir.packet.Transport.ACK;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.HelloLayouts;
+import io.weir.dataplane.abi.HelloAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ServiceAbi;
@@ -38,10 +38,10 @@ final class Hellos {
 
     private static final int WAYS = 16;
     private static final int COOKIE_SECONDS = 32;
-    private static final Field WAITING = HelloLayouts.SET.field("waiting");
-    private static final Field OPENED = HelloLayouts.SET.field("opened");
+    private static final Field WAITING = HelloAbi.HelloSet.WAITING;
+    private static final Field OPENED = HelloAbi.HelloSet.OPENED;
     private static final List<Field> TIMES =
-            Stream.of("since", "due", "woken").map(HelloLayouts.HELLO::field).toList();
+            Stream.of("since", "due", "woken").map(HelloAbi.Hello.LAYOUT::field).toList();
 
     /** The values of enum hello_outcome, in the same order. */
     enum Outcome {
@@ -78,7 +78,7 @@ final class Hellos {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = map.element(arena);
-            HelloLayouts.STATE.field("key").set(state, 0, 0x5eed); // a fixed key makes runs repeatable
+            HelloAbi.HelloState.KEY.set(state, 0, 0x5eed); // a fixed key makes runs repeatable
             map.update(Installation.number(0, arena), state);
         }
         DelayedBinding.start(objects);
@@ -103,7 +103,7 @@ final class Hellos {
             for (int index = 0; index < counts.length; index++) {
                 long sum = 0;
                 for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    sum += ServiceAbi.HelloCounts.OUTCOMES.get(value.asSlice(cpu * map.cpuStride()), index);
+                    sum += HelloAbi.HelloCounts.OUTCOMES.get(value.asSlice(cpu * map.cpuStride()), index);
                 }
                 counted.addAll(Collections.nCopies((int) (sum - counts[index]), Outcome.values()[index]));
                 counts[index] = sum;
@@ -154,13 +154,13 @@ final class Hellos {
 
     /** Backdates the timestamp "sack_seen" by this many days. It records when a target last declined SACK. */
     void ageSackByDays(double days) {
-        Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
+        Field seen = HelloAbi.TargetOptions.SACK_SEEN;
         // Tests use a million jiffies per second, so the number of jiffies in a day does not fit into 32 bits. Keep
         // only the low 32 bits, as the data path does.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = HelloLayouts.TARGET_OPTIONS.allocate(arena);
+            MemorySegment options = HelloAbi.TargetOptions.LAYOUT.allocate(arena);
             for (int index : new int[] {2 * Setup.PROXY, 2 * Setup.PROXY + 1}) {
                 map.lookup(Installation.number(index, arena), options);
                 seen.set(options, seen.get(options) - (long) (days * day));
@@ -174,7 +174,7 @@ final class Hellos {
      * the rounded MSS from the SYN cookie.
      */
     void forgetExactMss() {
-        long offset = HelloLayouts.SET.field("exact_mss").offset();
+        long offset = HelloAbi.HelloSet.EXACT_MSS.offset();
         change(MapShape.HELLO_SETS, set -> set.asSlice(offset).fill((byte) 0));
     }
 
@@ -201,7 +201,7 @@ final class Hellos {
      * options that the data path has learned from targets.
      */
     void clear() {
-        rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
+        rewrite(hello -> HelloAbi.Hello.STAGE.set(hello, 0));
         BpfMap sets = objects.map(MapShape.HELLO_SETS);
         sets.forEach((key, set) -> {
             if (OPENED.get(set) != 0) {
@@ -222,7 +222,7 @@ final class Hellos {
     private void rewrite(Consumer<MemorySegment> change) {
         BpfMap map = objects.map(MapShape.HELLOS);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment hello = HelloLayouts.HELLO.allocate(arena);
+            MemorySegment hello = HelloAbi.Hello.LAYOUT.allocate(arena);
             for (int place : waiting()) {
                 MemorySegment key = Installation.number(place, arena);
                 map.lookup(key, hello);

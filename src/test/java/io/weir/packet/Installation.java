@@ -1,5 +1,7 @@
 package io.weir.packet;
 
+import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.HelloAbi;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -274,9 +276,9 @@ final class Installation implements AutoCloseable {
     private void names(Setup setup, Arena arena) {
         MemorySegment route = ServiceAbi.Route.LAYOUT.allocate(arena);
         for (Setup.SniRoute wanted : setup.names()) {
-            MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(arena);
-            ServiceAbi.SniKey.PROXY.set(key, wanted.proxy());
-            key.setString(ServiceAbi.SniKey.NAME.offset(), wanted.name());
+            MemorySegment key = HelloAbi.SniKey.LAYOUT.allocate(arena);
+            HelloAbi.SniKey.PROXY.set(key, wanted.proxy());
+            key.setString(HelloAbi.SniKey.NAME.offset(), wanted.name());
             ServiceAbi.Route.GROUP.set(route, wanted.group());
             ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? Flag.PERSISTENT.bit() : 0);
             putUntilNextWrite(map(MapShape.SNI_ROUTES), key, route);
@@ -351,9 +353,7 @@ final class Installation implements AutoCloseable {
         }
         Map<Integer, Long> values = new HashMap<>();
         bits.forEach((port, flags) -> values.merge(
-                port / ServiceAbi.PORTS_IN_WORD,
-                (long) flags << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD),
-                (a, b) -> a | b));
+                port / Abi.PORTS_IN_WORD, (long) flags << Abi.PORT_BITS * (port % Abi.PORTS_IN_WORD), (a, b) -> a | b));
         portWords.addAll(values.keySet());
         MemorySegment word = arena.allocate(8, 8);
         for (int index : portWords) {

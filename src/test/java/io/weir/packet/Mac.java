@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Abi;
 import java.util.HexFormat;
 
 /** An Ethernet address as a number of 48 bits. */
@@ -21,7 +21,7 @@ public record Mac(long bits) {
 
     /** Returns the BPF map key for this MAC address on an interface, as {@code bpf/abi/abi.h} defines it. */
     long localMacKey(int interfaceIndex) {
-        return NodeAbi.localMacKey(interfaceIndex, Long.reverseBytes(bits) >>> 16);
+        return Abi.localMacKey(interfaceIndex, Long.reverseBytes(bits) >>> 16);
     }
 
     @Override

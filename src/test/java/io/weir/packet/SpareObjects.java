@@ -43,7 +43,7 @@ final class SpareObjects {
     static synchronized void keep(BpfObjects objects, int connections, boolean usedSni) {
         // Clear the expiry map first. Overwriting its element cancels the BPF timer stored there, which would otherwise
         // keep writing to the other maps.
-        empty(objects.map(MapShape.EXPIRY));
+        empty(objects.map(MapShape.EXPIRY_STATE));
         objects.maps().forEach((name, map) -> {
             if (usedSni || !SNI_MAPS.contains(name)) {
                 empty(map);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.BaseAbi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.model.IpAddress;
@@ -16,7 +16,7 @@ record StoredRecord(int place, MemorySegment flow, MemorySegment addresses) {
     }
 
     Family family() {
-        return number(FlowAbi.Flow.FAMILY) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
+        return number(FlowAbi.Flow.FAMILY) == BaseAbi.FAMILY_V4 ? Family.V4 : Family.V6;
     }
 
     private IpAddress address(Family family, Field word, Field whole) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.BaseAbi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowRecords;
 import io.weir.linux.bpf.BpfMap;
@@ -158,20 +158,20 @@ final class TablesDecoder {
     }
 
     private static Tables.PieceKey pieceKey(MemorySegment key) {
-        Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
+        Family family = FlowAbi.FragmentKey.FAMILY.get(key) == BaseAbi.FAMILY_V4 ? Family.V4 : Family.V6;
         // For IPv4, the 16-bit identification is in the upper half of this 32-bit field.
-        int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
+        int identification = FlowAbi.FragmentKey.IDENTIFICATION.getInt(key);
         return new Tables.PieceKey(
-                Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),
-                Addresses.get(FlowRecords.FragmentKey.DESTINATION, key, family),
+                Addresses.get(FlowAbi.FragmentKey.SOURCE, key, family),
+                Addresses.get(FlowAbi.FragmentKey.DESTINATION, key, family),
                 family == Family.V4 ? identification >>> 16 : identification,
-                FlowRecords.FragmentKey.PROTOCOL.getInt(key));
+                FlowAbi.FragmentKey.PROTOCOL.getInt(key));
     }
 
     private Tables.Piece piece(MemorySegment value) {
         return new Tables.Piece(
-                FlowRecords.Fragment.SOURCE_PORT.getInt(value),
-                FlowRecords.Fragment.DESTINATION_PORT.getInt(value),
-                seconds(now - FlowRecords.Fragment.SEEN.get(value)));
+                FlowAbi.Fragment.SOURCE_PORT.getInt(value),
+                FlowAbi.Fragment.DESTINATION_PORT.getInt(value),
+                seconds(now - FlowAbi.Fragment.SEEN.get(value)));
     }
 }

@@ -153,9 +153,7 @@ class WaitingTest extends SurroundedTest {
             BpfMap lines = story.path().objects().map(MapShape.WAITING_LINES);
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
             lines.lookup(Installation.number(0, arena), line);
-            NodeAbi.WaitingLine.LAYOUT
-                    .field("seen")
-                    .set(line, NodeAbi.WaitingLine.LAYOUT.field("seen").getInt(line) - 2 * Setup.HZ);
+            NodeAbi.WaitingLine.SEEN.set(line, NodeAbi.WaitingLine.SEEN.getInt(line) - 2 * Setup.HZ);
             lines.update(Installation.number(0, arena), line);
         }
     }
@@ -184,7 +182,7 @@ class WaitingTest extends SurroundedTest {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
             story.path().objects().map(MapShape.WAITING_LINES).lookup(Installation.number(0, arena), line);
-            return NodeAbi.WaitingLine.LAYOUT.field("fragments").getInt(line);
+            return NodeAbi.WaitingLine.FRAGMENTS.getInt(line);
         }
     }
 

@@ -1,19 +1,47 @@
 package io.weir.dataplane.abi;
 
 import io.weir.linux.bpf.Btf;
+import java.util.List;
 
-/**
- * The Java side of {@code bpf/abi/abi.h}, which explains the fields. This package has a class for each struct that Java
- * reads or writes. The offsets and sizes of the fields come from {@link #TYPES}.
- */
+/** The compiled declarations of {@code bpf/abi/}, and the encodings that those headers describe only in comments. */
 public final class Abi {
 
-    public static final int FAMILY_ANY = 0;
-    public static final int FAMILY_V4 = 4;
-    public static final int FAMILY_V6 = 6;
+    public static final int PORT_BITS = 4;
+    public static final int PORTS_IN_WORD = Long.SIZE / PORT_BITS;
 
     /** The BTF of all shared structs, enums and maps. */
     static final Btf TYPES = Btf.ofObject(ObjectFiles.read("weir_abi"));
 
+    /** The maps that exist only if SNI routes are used. They are declared in bpf/abi/hello_maps.h. */
+    private static final List<String> SNI_MAPS = List.of(
+            MapShape.HELLO_SETS,
+            MapShape.HELLOS,
+            MapShape.ROUTE_MARKS,
+            MapShape.TARGET_OPTIONS,
+            MapShape.HELLO_SCRATCH);
+
     private Abi() {}
+
+    /** Returns the maps that every data path has. A map's pin has the same name as the map. */
+    public static List<Btf.MapDeclaration> maps() {
+        return TYPES.maps().stream()
+                .filter(map -> !SNI_MAPS.contains(map.name()))
+                .toList();
+    }
+
+    /** Builds a key for the BPF map {@code local_macs}. {@code mac} holds the MAC address in little-endian order. */
+    public static long localMacKey(int interfaceIndex, long mac) {
+        return mac | (long) interfaceIndex << 48;
+    }
+
+    public static int localMacSlot(int interfaceIndex) {
+        return interfaceIndex % NodeAbi.LOCAL_MAC_SLOTS;
+    }
+
+    /** Writes a proxy's number, which takes three bytes, into a {@code struct flow_order}. */
+    public static void writeProxy(byte[] command, int number) {
+        FlowCommandAbi.FlowOrder.PROXY.set(command, 0, number);
+        FlowCommandAbi.FlowOrder.PROXY.set(command, 1, number >>> 8);
+        FlowCommandAbi.FlowOrder.PROXY.set(command, 2, number >>> 16);
+    }
 }

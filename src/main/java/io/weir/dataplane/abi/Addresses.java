@@ -29,12 +29,19 @@ public final class Addresses {
         family.set(struct, number(address.family()));
     }
 
+    /** Encodes an address as a {@code struct own_address}. */
+    public static MemorySegment ownAddress(IpAddress address) {
+        MemorySegment struct = NodeAbi.OwnAddress.LAYOUT.allocate();
+        write(struct, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY, address);
+        return struct;
+    }
+
     public static IpAddress read(MemorySegment struct, Field field, Field family) {
         return read(struct, field, family(family.getInt(struct)));
     }
 
     public static Optional<IpAddress> find(MemorySegment struct, Field field, Field family) {
-        return family.get(struct) == Abi.FAMILY_ANY ? Optional.empty() : Optional.of(read(struct, field, family));
+        return family.get(struct) == BaseAbi.FAMILY_ANY ? Optional.empty() : Optional.of(read(struct, field, family));
     }
 
     public static IpAddress read(MemorySegment struct, Field field, IpAddress.Family family) {
@@ -52,10 +59,10 @@ public final class Addresses {
     }
 
     public static int number(IpAddress.Family family) {
-        return family == IpAddress.Family.V4 ? Abi.FAMILY_V4 : Abi.FAMILY_V6;
+        return family == IpAddress.Family.V4 ? BaseAbi.FAMILY_V4 : BaseAbi.FAMILY_V6;
     }
 
     public static IpAddress.Family family(int number) {
-        return number == Abi.FAMILY_V6 ? IpAddress.Family.V6 : IpAddress.Family.V4;
+        return number == BaseAbi.FAMILY_V6 ? IpAddress.Family.V6 : IpAddress.Family.V4;
     }
 }

@@ -44,7 +44,8 @@ public final class StoredFlow {
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
         start = 0;
-        firstPlace = (int) FlowAbi.FlowAddresses.PLACE.get(bucket, WAYS.width(), 0);
+        // The answer reuses the padding field for the flow's index in the flow table.
+        firstPlace = (int) FlowAbi.FlowAddresses.PAD.get(bucket, WAYS.width(), 0);
         return state() != FlowState.NONE;
     }
 

@@ -8,11 +8,10 @@ import java.util.Optional;
 /** Encodes a {@code struct tunnel} as an int. 0 means no tunnel. */
 public final class Tunnel {
 
-    private static final Layout LAYOUT = Layout.of("tunnel");
-    private static final int PORT_SHIFT = Byte.SIZE * LAYOUT.field("port").offset();
-    private static final int FAMILY_SHIFT = Byte.SIZE * LAYOUT.field("family").offset();
+    private static final int PORT_SHIFT = Byte.SIZE * FlowAbi.Tunnel.PORT.offset();
+    private static final int FAMILY_SHIFT = Byte.SIZE * FlowAbi.Tunnel.FAMILY.offset();
 
-    private static final int SOURCE_SHIFT = Byte.SIZE * LAYOUT.field("source").offset();
+    private static final int SOURCE_SHIFT = Byte.SIZE * FlowAbi.Tunnel.SOURCE.offset();
 
     private Tunnel() {}
 

@@ -1,5 +1,6 @@
 package io.weir.dataplane.flows;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
@@ -70,7 +71,7 @@ public final class FlowCommandCodec {
         FlowOrder.AGE.set(command, ticks(flow.ageMillis()));
         FlowOrder.IDLE.set(command, ticks(flow.idleMillis()));
         FlowOrder.OWNER.set(command, owner);
-        FlowOrder.proxy(command, proxyNumber(flow.proxy()));
+        Abi.writeProxy(command, proxyNumber(flow.proxy()));
         FlowOrder.WORK.set(command, work);
         FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {

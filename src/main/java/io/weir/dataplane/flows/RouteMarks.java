@@ -6,8 +6,8 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowBuckets;
+import io.weir.dataplane.abi.HelloAbi;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
@@ -33,7 +33,7 @@ public final class RouteMarks {
         this.marks = marks;
         this.place = arena.allocate(JAVA_INT);
         this.mark = arena.allocate(JAVA_LONG);
-        routes.forEach((key, _) -> names.put(hash(key), key.getString(ServiceAbi.SniKey.NAME.offset())));
+        routes.forEach((key, _) -> names.put(hash(key), key.getString(HelloAbi.SniKey.NAME.offset())));
     }
 
     /** Returns a flow's SNI route. The route is unknown if it was removed, or if the flow began on another node. */
@@ -71,7 +71,7 @@ public final class RouteMarks {
     }
 
     static long hash(MemorySegment key) {
-        Field name = ServiceAbi.SniKey.NAME;
+        Field name = HelloAbi.SniKey.NAME;
         long hash = 0;
         for (long at = 0; at < name.count(); at += Long.BYTES) {
             hash = FlowBuckets.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + at));

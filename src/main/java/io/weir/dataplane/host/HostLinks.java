@@ -1,5 +1,6 @@
 package io.weir.dataplane.host;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.linux.bpf.Xdp;
 import io.weir.linux.net.NetworkInterfaces;
@@ -136,8 +137,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             return;
         }
         if (link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER) {
-            localMacs.add(NodeAbi.localMacKey(at, link.mac()));
-            localMacs.add(NodeAbi.localMacKey(0, link.mac()));
+            localMacs.add(Abi.localMacKey(at, link.mac()));
+            localMacs.add(Abi.localMacKey(0, link.mac()));
         }
         links.values().stream()
                 .filter(upper -> upper.standsOn(link))

@@ -7,10 +7,10 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.HelloAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.TargetAbi.ConnectionCounts;
 import io.weir.dataplane.abi.TargetAbi.ConnectionKey;
@@ -333,7 +333,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         map.forEach((key, value) -> {
             Map<HelloOutcome, Long> proxyCounts = new EnumMap<>(HelloOutcome.class);
             for (HelloOutcome outcome : HelloOutcome.values()) {
-                proxyCounts.put(outcome, sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, outcome.ordinal()));
+                proxyCounts.put(outcome, sum(map, value, HelloAbi.HelloCounts.OUTCOMES, outcome.ordinal()));
             }
             counts.put(key.get(JAVA_INT, 0), proxyCounts);
         });
@@ -341,7 +341,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     public Expiry expiry() {
-        MemorySegment value = maps.map(MapShape.EXPIRY).get(0);
+        MemorySegment value = maps.map(MapShape.EXPIRY_STATE).get(0);
         return new Expiry(
                 NodeAbi.Expiry.FLOWS.get(value),
                 NodeAbi.Expiry.EXPIRED.get(value),
@@ -386,7 +386,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
 
     /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */
     public long jiffies() {
-        return NodeAbi.Expiry.JIFFIES.get(maps.map(MapShape.EXPIRY).get(0));
+        return NodeAbi.Expiry.JIFFIES.get(maps.map(MapShape.EXPIRY_STATE).get(0));
     }
 
     private static Place place(MemorySegment connectionKey) {

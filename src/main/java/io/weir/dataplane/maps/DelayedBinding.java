@@ -1,7 +1,6 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.Field;
-import io.weir.dataplane.abi.Layout;
+import io.weir.dataplane.abi.HelloAbi.HelloState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;
@@ -13,10 +12,6 @@ import java.util.Optional;
  * loaded when the first SNI route is added, and stays until the data path is removed.
  */
 public final class DelayedBinding {
-
-    private static final Layout STATE = Layout.of("hello_state");
-    private static final Field KEY = STATE.field("key");
-    private static final Field INTERFACE = STATE.field("interface");
 
     private DelayedBinding() {}
 
@@ -34,10 +29,10 @@ public final class DelayedBinding {
     public static Optional<String> start(BpfObjects objects) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);
-        if (KEY.get(state, 0) == 0) {
+        if (HelloState.KEY.get(state, 0) == 0) {
             SecureRandom random = new SecureRandom();
-            KEY.set(state, 0, random.nextLong() | 1);
-            KEY.set(state, 1, random.nextLong());
+            HelloState.KEY.set(state, 0, random.nextLong() | 1);
+            HelloState.KEY.set(state, 1, random.nextLong());
             map.put(0, state);
         }
         Optional<String> refusal = objects.refusal(BpfObjects.HELLO);
@@ -53,7 +48,7 @@ public final class DelayedBinding {
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);
-        INTERFACE.set(state, interfaceIndex);
+        HelloState.INTERFACE.set(state, interfaceIndex);
         map.put(0, state);
     }
 }

@@ -32,7 +32,7 @@ public final class GuardTables {
         known.forEach(this::put);
         hosts().stream()
                 .filter(address -> !targetCounts.containsKey(address))
-                .map(OwnAddress::encode)
+                .map(Addresses::ownAddress)
                 .forEach(hosts::remove);
     }
 
@@ -44,7 +44,7 @@ public final class GuardTables {
         }
         remove(index);
         if (!targetCounts.containsKey(address)) {
-            hosts.put(OwnAddress.encode(address), BpfMap.word(1));
+            hosts.put(Addresses.ownAddress(address), BpfMap.word(1));
         }
         targetCounts.merge(address, 1, Integer::sum);
         targets.put(index, address);
@@ -56,7 +56,7 @@ public final class GuardTables {
             return;
         }
         if (targetCounts.getOrDefault(before, 0) == 1) {
-            hosts.remove(OwnAddress.encode(before));
+            hosts.remove(Addresses.ownAddress(before));
         }
         targetCounts.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
         targets.remove(index);

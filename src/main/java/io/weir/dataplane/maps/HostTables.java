@@ -2,6 +2,7 @@ package io.weir.dataplane.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -109,9 +110,9 @@ public final class HostTables {
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
         int special = 0;
         for (NetworkLink link : host.links().values()) {
-            int slot = NodeAbi.localMacSlot(link.index());
+            int slot = Abi.localMacSlot(link.index());
             if (slots[slot] == 0 || runsXdp(host, link, withXdp)) {
-                slots[slot] = NodeAbi.localMacKey(link.index(), link.mac());
+                slots[slot] = Abi.localMacKey(link.index(), link.mac());
             }
             boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
             special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32): an int shift wraps at 32
@@ -128,7 +129,7 @@ public final class HostTables {
         Set<IpAddress> listed = Stream.concat(OwnAddresses.all().stream(), OwnAddresses.all().stream())
                 .map(IpAddress::ofBytes)
                 .collect(Collectors.toSet());
-        maps.map(MapShape.OWN_ADDRESSES).replaceKeys(listed, NodeAbi.OwnAddress::encode);
+        maps.map(MapShape.OWN_ADDRESSES).replaceKeys(listed, Addresses::ownAddress);
     }
 
     /** For each VIP, stores the MAC addresses of its remote servers. See {@code bpf/endpoint.h}. Thread-safe. */

@@ -1,6 +1,6 @@
 package io.weir.dataplane.maps;
 
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.dataplane.abi.Abi;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import java.util.HashMap;
@@ -9,7 +9,7 @@ import java.util.Map;
 /** The memory-mapped map {@code ports}, with four bits per port and sixteen ports per word. */
 final class PortTable implements AutoCloseable {
 
-    private static final long BITS = (1L << ServiceAbi.PORT_BITS) - 1;
+    private static final long BITS = (1L << Abi.PORT_BITS) - 1;
 
     private final MappedArray words;
 
@@ -18,8 +18,8 @@ final class PortTable implements AutoCloseable {
     }
 
     void put(int port, int bits) {
-        int word = port / ServiceAbi.PORTS_IN_WORD;
-        int shift = ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD);
+        int word = port / Abi.PORTS_IN_WORD;
+        int shift = Abi.PORT_BITS * (port % Abi.PORTS_IN_WORD);
         words.writeLong(word, 0, words.readLong(word, 0) & ~(BITS << shift) | (bits & BITS) << shift);
     }
 
@@ -27,7 +27,7 @@ final class PortTable implements AutoCloseable {
         Map<Integer, Integer> found = new HashMap<>();
         for (int word = 0; word < words.entries(); word++) {
             long value = words.readLong(word, 0);
-            for (int port = word * ServiceAbi.PORTS_IN_WORD; value != 0; port++, value >>>= ServiceAbi.PORT_BITS) {
+            for (int port = word * Abi.PORTS_IN_WORD; value != 0; port++, value >>>= Abi.PORT_BITS) {
                 if ((value & BITS) != 0) {
                     found.put(port, (int) (value & BITS));
                 }

@@ -1,5 +1,6 @@
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.NodeAbi;
@@ -193,7 +194,7 @@ public final class SettingsTable implements AutoCloseable {
 
     /**
      * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond; see the map {@code links}
-     * @param slots a small cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
+     * @param slots a small cache of the map {@code local_macs}, indexed by {@link Abi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {
         write(Settings.SPECIAL_INTERFACES, special);

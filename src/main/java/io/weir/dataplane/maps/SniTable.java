@@ -1,7 +1,7 @@
 package io.weir.dataplane.maps;
 
+import io.weir.dataplane.abi.HelloAbi.SniKey;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ServiceAbi.SniKey;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.BpfMap;
 import java.lang.foreign.MemorySegment;

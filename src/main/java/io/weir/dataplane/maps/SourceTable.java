@@ -102,7 +102,7 @@ public final class SourceTable {
 
     private void write(int number, IpAddress address) {
         try (SettingsTable table = new SettingsTable(settings)) {
-            sources.put(number, NodeAbi.OwnAddress.encode(address));
+            sources.put(number, Addresses.ownAddress(address));
             table.addToVipFilter(Optional.of(address));
         }
     }

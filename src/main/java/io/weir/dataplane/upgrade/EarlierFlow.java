@@ -1,5 +1,6 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
@@ -65,7 +66,7 @@ public record EarlierFlow(
         FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
         FlowOrder.AGE.set(command, Jiffies.elapsed(created, now));
         FlowOrder.IDLE.set(command, Jiffies.elapsed(seen, now));
-        FlowOrder.proxy(command, proxy);
+        Abi.writeProxy(command, proxy);
         FlowOrder.STATE.set(command, newState.ordinal());
         FlowOrder.FLAGS.set(command, flags);
         FlowOrder.ANSWERED.set(command, answered);

@@ -107,7 +107,7 @@ public record LoadedPrograms(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,
                     MapShape.SETTINGS,
-                    MapShape.EXPIRY,
+                    MapShape.EXPIRY_STATE,
                     MapShape.HELLO_PROGRAM,
                     MapShape.TARGET_COUNTERS,
                     MapShape.LOADS,

@@ -1,5 +1,6 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
@@ -69,7 +70,7 @@ final class Migration {
             MapShape.SOURCE_LIMITS,
             MapShape.TARGET_LIMITS,
             MapShape.EVENTS,
-            MapShape.EXPIRY,
+            MapShape.EXPIRY_STATE,
             MapShape.LINKS,
             MapShape.LOCAL_MACS,
             MapShape.OWN_ADDRESSES,
@@ -120,7 +121,7 @@ final class Migration {
         BpfMap earlier = before.get(MapShape.FLOWS);
         this.flows = earlier != null && isShared(earlier, table) ? EarlierFlows.NONE : EarlierFlows.in(source);
         this.isExpiryPaused = source.isOwnAbi();
-        for (Btf.MapDeclaration shape : MapShape.ALL) {
+        for (Btf.MapDeclaration shape : Abi.maps()) {
             BpfMap from = before.get(shape.name());
             if (from == null || NOT_COPIED.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
                 continue;
@@ -136,7 +137,7 @@ final class Migration {
 
     /** Returns the number of flows in these BPF maps. Returns 0 for old maps that have no flow counter. */
     static long flows(MapSets.Opened source) {
-        Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
+        Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY_STATE));
         return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
                         .find(NodeAbi.Expiry.FLOWS.name())
                         .map(flows -> flows.get(map.get(0))))

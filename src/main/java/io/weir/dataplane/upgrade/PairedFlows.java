@@ -79,7 +79,8 @@ final class PairedFlows implements EarlierFlows {
         private final MemorySegment key;
         private final MemorySegment value;
         private final MemorySegment counted;
-        private final long now = map(MapShape.EXPIRY).map(PairedFlows::clock).orElse(0L);
+        private final long now =
+                map(MapShape.EXPIRY_STATE).map(PairedFlows::clock).orElse(0L);
         private final long busyJiffies;
 
         Entries(IpAddress.Family family, BpfMap table, Arena arena) {

@@ -1,5 +1,6 @@
 package io.weir.dataplane.upgrade;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Sizes;
@@ -113,7 +114,7 @@ public final class Takeover implements AutoCloseable {
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
 
-        boolean isNew = MapShape.ALL.stream().anyMatch(shape -> !adopted.contains(shape.name()));
+        boolean isNew = Abi.maps().stream().anyMatch(shape -> !adopted.contains(shape.name()));
         List<MapSets.Opened> sources = new ArrayList<>(others);
         if (isNew && !own.maps().isEmpty()) {
             sources.add(own);
@@ -234,7 +235,7 @@ public final class Takeover implements AutoCloseable {
 
     /** Returns the kernel's tick rate (HZ): the stored value if there is one, otherwise a new measurement. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
-        if (adopted.contains(MapShape.EXPIRY)) {
+        if (adopted.contains(MapShape.EXPIRY_STATE)) {
             try (SettingsTable table =
                     new SettingsTable(own.getOrDefault(MapShape.SETTINGS, objects.map(MapShape.SETTINGS)))) {
                 return table.jiffies();

@@ -25,6 +25,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AbiCheckTest {
 
@@ -32,17 +35,15 @@ class AbiCheckTest {
     private static final Pattern TYPE = Pattern.compile("^(?:struct|enum) (\\w+) \\{", Pattern.MULTILINE);
 
     private static final List<Class<?>> SUBJECTS = List.of(
-            Abi.class,
+            BaseAbi.class,
+            HelloAbi.class,
+            PoolAbi.class,
             FlowAbi.class,
             TargetAbi.class,
             ServiceAbi.class,
             NodeAbi.class,
             FlowCommandAbi.class,
             DiagnosisAbi.class);
-
-    /** Constants that exist only in Java. The comparison of Java constants with C enums skips them. */
-    private static final Set<String> SIZES =
-            Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS", "NO_PROXY", "ANSWERED_UNPROVEN");
 
     /** Returns a file from {@code bpf/} with its #includes expanded, so that a test can edit any of the headers. */
     private static String source(String file) {
@@ -75,10 +76,26 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_struct_and_field_that_java_uses_exists_in_the_compiled_bpf_object() {
+    void generated_structs_have_exactly_the_fields_of_the_compiled_structs() {
         assertThat(SUBJECTS.stream().flatMap(subject -> Arrays.stream(subject.getDeclaredClasses())))
                 .isNotEmpty()
-                .allSatisfy(struct -> assertThat(value(struct, "LAYOUT")).isInstanceOf(Layout.class));
+                .allSatisfy(struct -> {
+                    Layout layout = (Layout) value(struct, "LAYOUT");
+                    assertThat(Stream.of(struct.getFields()).map(field -> value(struct, field.getName())))
+                            .containsAll(layout.fields())
+                            .hasSize(layout.fields().size() + 1);
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"struct a {\n\t__u8 b, c;", "struct a {\n\t__u8 b : 1;", "enum a {\n\tB, C,", "\nunion a {"})
+    void the_generator_rejects_a_declaration_that_it_cannot_translate(String text, @TempDir Path directory)
+            throws Exception {
+        Path header = Files.writeString(directory.resolve("a.h"), text + "\n};\n");
+        Process awk = new ProcessBuilder("awk", "-f", "src/launcher/abi.awk", header.toString()).start();
+        assertThat(awk.errorReader().readLine()).startsWith(header + ":2: ");
+        assertThat(awk.waitFor()).isEqualTo(1);
     }
 
     @Test
@@ -94,17 +111,26 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_enum_has_the_same_values_in_java_and_c() {
+    void generated_constants_have_the_values_of_the_compiled_enums() {
         Map<String, Long> compiled = new HashMap<>();
         AbiCheck.NAMES.forEach(name -> Abi.TYPES.enumeration(name).ifPresent(compiled::putAll));
-        assertThat(constants()).isNotEmpty().containsExactlyInAnyOrderEntriesOf(compiled);
+        compiled.keySet().removeIf(name -> name.startsWith("REASON_"));
+        Map<String, Long> generated = new HashMap<>();
+        SUBJECTS.forEach(subject -> numbers(subject, "", generated));
+        assertThat(generated).containsAllEntriesOf(compiled);
+    }
+
+    @Test
+    void java_types_that_mirror_c_enums_have_all_of_their_values() {
+        Map<String, Long> compiled = new HashMap<>();
+        Stream.of("service_flag", "port_bit", "flow_state", "reason", "hello_outcome", "failure_kind", "choice_by")
+                .forEach(name -> compiled.putAll(Abi.TYPES.enumeration(name).orElseThrow()));
+        assertThat(constants()).containsExactlyInAnyOrderEntriesOf(compiled);
     }
 
     /** Returns the Java constants that mirror C enums, as a map from the C name to the Java value. */
     private static Map<String, Long> constants() {
         Map<String, Long> constants = new HashMap<>();
-        SUBJECTS.forEach(subject -> numbers(subject, "", constants));
-        constants.keySet().removeAll(SIZES);
         Stream.of(ServiceOptions.Flag.values()).forEach(flag -> constants.put("SERVICE_" + flag, (long) flag.bit()));
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
         constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // these combined masks exist only in Java
@@ -116,7 +142,6 @@ class AbiCheckTest {
         constants.put("HELLO_OUTCOMES", (long) HelloOutcome.values().length);
         Stream.of(Failure.values()).forEach(kind -> constants.put("FAILURE_" + kind, (long) kind.ordinal()));
         constants.put("FAILURE_KINDS", (long) Failure.values().length);
-        constants.put("BUDGETS", DiagnosisAbi.BUDGET_TRACE + 1L);
         Stream.of(Prediction.Choice.values()).forEach(choice -> constants.put("BY_" + choice, (long) choice.ordinal()));
         return constants;
     }

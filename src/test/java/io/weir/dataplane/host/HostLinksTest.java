@@ -6,7 +6,7 @@ import static io.weir.dataplane.abi.NodeAbi.LINK_STACKED;
 import static io.weir.dataplane.abi.NodeAbi.LINK_UNTAGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.Abi;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.XdpFeatures;
@@ -120,11 +120,11 @@ class HostLinksTest {
     }
 
     private static long at(NetworkLink link, long mac) {
-        return NodeAbi.localMacKey(link.index(), mac);
+        return Abi.localMacKey(link.index(), mac);
     }
 
     private static long anywhere(long mac) {
-        return NodeAbi.localMacKey(0, mac);
+        return Abi.localMacKey(0, mac);
     }
 
     private static NetworkLink link(int index, String name, String kind, long mac, int lower, int master) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
@@ -42,8 +43,8 @@ class BpfObjectsTest {
             assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
         }
         assertThat(MapIds.usedBy(objects.program(BpfObjects.ORDER)))
-                .contains(objects.map(MapShape.EXPIRY).info().id());
-        MapShape.ALL.forEach(shape -> {
+                .contains(objects.map(MapShape.EXPIRY_STATE).info().id());
+        Abi.maps().forEach(shape -> {
             MapInfo info = objects.map(shape.name()).info();
             assertThat(info.type()).as(shape.name()).isEqualTo(shape.type());
             assertThat(info.keySize()).as(shape.name()).isEqualTo(shape.keySize());

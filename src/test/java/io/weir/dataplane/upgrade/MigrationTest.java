@@ -2,7 +2,7 @@ package io.weir.dataplane.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.Abi;
+import io.weir.dataplane.abi.BaseAbi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
@@ -57,11 +57,11 @@ class MigrationTest {
         try (BpfObject earlier = BpfObject.open("earlier", Clang.object(EARLIER));
                 Arena arena = Arena.ofConfined()) {
             earlier.load();
-            try (BpfMap expiry = earlier.map(MapShape.EXPIRY).loaded()) {
+            try (BpfMap expiry = earlier.map(MapShape.EXPIRY_STATE).loaded()) {
                 MemorySegment value = arena.allocate(expiry.valueSize(), 8);
                 value.set(ValueLayout.JAVA_LONG, 24, 7);
                 expiry.update(arena.allocate(4, 4), value);
-                assertThat(Migration.flows(new MapSets.Opened(Map.of(MapShape.EXPIRY, expiry), false)))
+                assertThat(Migration.flows(new MapSets.Opened(Map.of(MapShape.EXPIRY_STATE, expiry), false)))
                         .isEqualTo(7);
             }
         }
@@ -142,7 +142,7 @@ class MigrationTest {
     private static void halfOpen(BpfObjects objects, FlowCommands commands, long seen) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
-            TargetAbi.Target.FAMILY.set(target, Abi.FAMILY_V4);
+            TargetAbi.Target.FAMILY.set(target, BaseAbi.FAMILY_V4);
             objects.map(MapShape.TARGETS).update(arena.allocate(4, 4), target);
         }
         Flow.Peer client = new Flow.Peer(IpAddress.parse("10.0.1.2"), 40000);
