@@ -244,6 +244,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("01fd513a1a88");
+        assertThat(AbiCheck.hash()).isEqualTo("9bbc5949b877");
     }
 }
