@@ -6,10 +6,14 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.MappedArray;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.util.Arrays;
+import java.util.Random;
 
 /**
  * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster on
@@ -48,25 +52,56 @@ record MemoryAccess(double nanos, boolean hugePages) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, HUGE_PAGE_BYTES);
             for (long line = 0; line < LINES; line++) {
-                // Link all cache lines into one pseudo-random cycle, so that the CPU cannot prefetch the next one. A
-                // linear congruential generator with a full period visits every cache line.
-                long next = (line * 1_664_525 + 1_013_904_223) % LINES;
+                long next = successor(line, LINES);
                 memory.set(JAVA_LONG, line * LINE_BYTES, next * LINE_BYTES);
             }
             boolean hugePages = MADVISE.callErrno(memory, memory.byteSize(), MADV_COLLAPSE) == 0;
-            double[] nanos = new double[ROUNDS];
-            ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-            long at = 0;
-            for (int round = 0; round < ROUNDS; round++) {
-                // Measure CPU time, because other processes would inflate the elapsed time. Some performance goals are
-                // multiples of this measurement, so an inflated value would make them too easy to meet.
-                long start = threads.getCurrentThreadCpuTime();
-                at = follow(memory, at);
-                nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
-            }
-            // Use the fastest round. The first rounds are slower, because the JIT compiler has not run yet.
-            return new MemoryAccess(new Samples(nanos).min(), hugePages);
+            return new MemoryAccess(nanosPerRead(memory), hugePages);
         }
+    }
+
+    /**
+     * Measures the latency of one read from a BPF array, in nanoseconds. The reads visit {@code records} cache lines,
+     * which are spread over the array like the flows in a flow table. The kernel gives BPF maps no huge pages.
+     *
+     * @param records a power of two
+     */
+    static double inBpfArray(int bytes, int records) {
+        int spacing = bytes / LINE_BYTES / records;
+        Random random = new Random(1);
+        long[] offsets = new long[records];
+        Arrays.setAll(offsets, n -> n == 0 ? 0 : ((long) n * spacing + random.nextInt(spacing)) * LINE_BYTES);
+        try (BpfMap map = BpfMap.innerArray("latency", LINE_BYTES, bytes / LINE_BYTES);
+                MappedArray array = map.map()) {
+            MemorySegment memory = array.values(array.entries());
+            for (int n = 0; n < records; n++) {
+                memory.set(JAVA_LONG, offsets[n], offsets[successor(n, records)]);
+            }
+            return nanosPerRead(memory);
+        }
+    }
+
+    /**
+     * Links {@code count} numbers into one pseudo-random cycle, so that the CPU cannot prefetch the next cache line.
+     * This linear congruential generator visits every number if {@code count} is a power of two.
+     */
+    private static int successor(long number, int count) {
+        return (int) ((number * 1_664_525 + 1_013_904_223) % count);
+    }
+
+    private static double nanosPerRead(MemorySegment memory) {
+        double[] nanos = new double[ROUNDS];
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long at = 0;
+        for (int round = 0; round < ROUNDS; round++) {
+            // Measure CPU time, because other processes would inflate the elapsed time. Some performance goals are
+            // multiples of this measurement, so an inflated value would make them too easy to meet.
+            long start = threads.getCurrentThreadCpuTime();
+            at = follow(memory, at);
+            nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
+        }
+        // Use the fastest round. The first rounds are slower, because the JIT compiler has not run yet.
+        return new Samples(nanos).min();
     }
 
     private static long follow(MemorySegment memory, long from) {

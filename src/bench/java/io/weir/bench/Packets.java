@@ -1,5 +1,7 @@
 package io.weir.bench;
 
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.Sizes;
 import io.weir.model.Flow;
 import io.weir.model.Settings;
 import io.weir.stats.Reason;
@@ -72,6 +74,7 @@ final class Packets implements Part {
                     FlowTable v6 = contenders.table(Addresses.V6)) {
                 contenders.installFlows();
                 established(rows, turns, contenders, v4, v6);
+                memoryLatency(rows);
                 lookups(rows, effort, v4, v6);
                 flood(rows, turns, CONNECTIONS);
             }
@@ -255,6 +258,15 @@ final class Packets implements Part {
         // Above 1,024 flows, refresh the flows' timestamps before each run, as steady traffic would. Otherwise the
         // measurement would include the data path's updates of timestamps older than a second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
+    }
+
+    /** Measures how long the CPU waits for one flow record. */
+    private static void memoryLatency(Consumer<Row> rows) {
+        int tableBytes = new Sizes(CONNECTIONS).buckets() * FlowAbi.FlowBucket.LAYOUT.size();
+        for (int flows : FLOWS.subList(1, FLOWS.size())) {
+            Samples nanos = new Samples(MemoryAccess.inBpfArray(tableBytes, flows));
+            rows.accept(Row.of("one memory read among " + flows + " records", "ns", Map.of("BPF array", nanos)));
+        }
     }
 
     private void lookups(Consumer<Row> rows, Effort effort, FlowTable v4, FlowTable v6) {
