@@ -174,15 +174,6 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 		(void)READ_ONCE(addresses_in(bucket, way)->none);
 }
 
-/* Prefetches the bucket that the entry's key hashes to. */
-static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
-{
-	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
-
-	if (bucket)
-		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
-}
-
 /*
  * Searches a bucket for a 16-bit hash tag, and returns the matching positions as a bit set. A real match can cause a
  * false match at the next position.

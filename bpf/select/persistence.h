@@ -12,7 +12,7 @@
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
 
-#include "flow/table.h"
+#include "packet/prefetch.h"
 #include "select/load.h"
 #include "select/members.h"
 #include "select/persistence_key.h"
