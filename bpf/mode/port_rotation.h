@@ -4,11 +4,13 @@
  *
  * A random port is often taken on a busy target, and each further try costs two cache misses. So TCP connections rotate
  * through all ports of a source address and target. The next port is then the one that was proposed longest ago.
+ * Source addresses can share a rotation, as all VIPs do. Their ports then recur sooner.
  *
  * A secret shuffles the order. That makes the ports harder to guess, and gives each node its own order. With one common
  * order, a node that takes over a VIP could meet a long run of ports that its peer has left in TIME-WAIT.
  *
- * UDP ports are always random, because DNS depends on unpredictable ports (RFC 5452).
+ * The order repeats, so someone who sees the traffic to a target can predict the next ports. TCP's sequence numbers
+ * still protect the connections. UDP ports are always random, because DNS depends on unpredictable ports (RFC 5452).
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -51,7 +53,7 @@ static __always_inline __u32 covering_mask(__u32 number)
  */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {
-	const __u32 mask = covering_mask(last) >> 1;
+	const __u32 mask = covering_mask(last + 1) >> 1;
 
 #pragma unroll
 	for (int round = 0; round < 4; round++) {

@@ -176,7 +176,10 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 	return offer;
 }
 
-/* Evaluates one more source port, and returns whether the search can stop. */
+/*
+ * Evaluates one more source port, and returns whether the search can stop. The first try evaluates the flow's current
+ * port, if it has one.
+ */
 __noinline bool port_try(struct scratch *scratch, __u32 try)
 {
 	const struct settings *settings = settings_find();
@@ -189,7 +192,8 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 	flow = &scratch->entry.flow;
 	choice = &scratch->ports;
 	flow->source = listed_source(&scratch->service, flow, try) ?: flow->source;
-	flow->source_port = bpf_htons(try ? random_source_port(settings) : first_source_port(flow, settings));
+	if (try || !flow->source_port)
+		flow->source_port = bpf_htons(random_source_port(settings));
 	offer = port_examine(scratch, settings);
 	if (offer.cost < choice->cheapest.cost)
 		choice->cheapest = offer;
@@ -342,17 +346,22 @@ __noinline bool port_is_available(struct scratch *scratch)
  */
 static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence, const struct settings *settings)
 {
+	struct flow *flow = &scratch->entry.flow;
 	int position = NO_SLOT;
 
 	scratch->ports.sequence = sequence;
+	if (!flow->source_port) /* otherwise the fast path has already advanced the rotation */
+		flow->source_port = bpf_htons(first_source_port(flow, settings));
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < RESERVE_TRIES && position < 0; i++) {
+		if (i) /* the last port could not be reserved */
+			flow->source_port = 0;
 		position = port_choose(scratch);
 		if (position == NEEDS_PROOF || scratch->ports.cheapest.cost == PORT_BUSY)
 			break;
 	}
 	if (is_in_time_wait(slot_at(position), settings))
-		scratch->entry.flow.mode |= MODE_NO_TIMESTAMPS;
+		flow->mode |= MODE_NO_TIMESTAMPS;
 	return position;
 }
 
