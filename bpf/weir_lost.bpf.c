@@ -55,12 +55,12 @@ static __always_inline bool is_refusal(int error)
  */
 static __always_inline void count_lost(__u64 from, __u32 to, int frames, int error)
 {
-	__u32 reason = REASON_REDIRECT_LOST, zero = 0;
-	struct settings *config = bpf_map_lookup_elem(&settings, &zero);
+	__u32 reason = REASON_REDIRECT_LOST;
+	struct settings *config = &settings_value;
 	__u64 *counter = bpf_map_lookup_elem(&verdicts, &reason);
 	struct link *link = bpf_map_lookup_elem(&links, &to);
 
-	if (!config || !counter || !is_in_our_namespace(from, config) || !interface_has(ifindex_of(from), LINK_OURS))
+	if (!counter || !is_in_our_namespace(from, config) || !interface_has(ifindex_of(from), LINK_OURS))
 		return;
 	*counter += frames;
 	if (is_refusal(error) && link && link->flags & LINK_REDIRECT) {

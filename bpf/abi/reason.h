@@ -11,7 +11,7 @@
  * Why a packet was not forwarded normally. The map "verdicts" has a counter for each reason.
  *
  * This table is the only definition of the reasons. "enum reason" and is_drop() are built from it by macro expansion.
- * The script src/launcher/reasons.sh generates the Java enum and the dashboard's table from it. Each row is one line:
+ * The script src/launcher/generate.sh generates the Java enum and the dashboard's table from it. Each row is one line:
  *
  *     X(name, number, verdict, the dashboard's severity while the counter is rising, the explanation for operators)
  *

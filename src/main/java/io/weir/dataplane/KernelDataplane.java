@@ -235,7 +235,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /**
      * Stores the MAC addresses of each DSR VIP's remote backends. They are needed only if this host is itself a backend
-     * of the VIP. Thread-safe.
+     * of the VIP. Any thread may call this method, but only one at a time.
      */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));

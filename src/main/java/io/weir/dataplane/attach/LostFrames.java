@@ -1,6 +1,7 @@
 package io.weir.dataplane.attach;
 
 import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.maps.BpfMaps;
 import io.weir.linux.KernelException;
@@ -31,6 +32,7 @@ public final class LostFrames implements AutoCloseable {
         AbiCheck.require(OBJECT, types);
         try (BpfObject object = BpfObject.open(OBJECT, elf)) {
             types.maps().forEach(declared -> object.map(declared.name()).reuse(maps.map(declared.name())));
+            object.globalVariables().reuse(maps.map(MapShape.SETTINGS));
             object.load();
             attach(object, "weir_lost", "xdp_devmap_xmit");
             attach(object, "weir_refused", "xdp_redirect_err");
