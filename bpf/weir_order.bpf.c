@@ -52,6 +52,15 @@ static __always_inline void order_read(struct flow_order *order, struct flow_ent
 	addresses->pad = entry->id;
 }
 
+/* Tries the exact target first, because shadow_resolve_target() also looks up the listener, which doubles the cost. */
+static __always_inline bool has_known_target(struct flow_entry *entry)
+{
+	struct target_key key = { .port = entry->flow.port, .family = target_family(&entry->flow) };
+
+	__builtin_memcpy(key.address, entry->addresses.target, sizeof(key.address));
+	return bpf_map_lookup_elem(&target_indices, &key) || shadow_resolve_target(entry);
+}
+
 static __always_inline enum order_result order_dispatch(struct flow_order *order, struct scratch *scratch)
 {
 	enum order_result result;
@@ -63,7 +72,7 @@ static __always_inline enum order_result order_dispatch(struct flow_order *order
 			persistence_note(scratch->entry.id);
 		if (result == ORDER_DONE)
 			claim_if_picked_up(order, scratch);
-		return result == ORDER_DONE && !shadow_resolve_target(&scratch->entry) ? ORDER_UNKNOWN : result;
+		return result == ORDER_DONE && !has_known_target(&scratch->entry) ? ORDER_UNKNOWN : result;
 	case ORDER_REMOVE:
 		return order->flags & FLOW_DELETED ? order_delete(order, scratch) : order_remove(order, scratch);
 	case ORDER_PROBE_ALL:
@@ -109,23 +118,41 @@ __noinline bool order_run(__u32 index)
 	return true;
 }
 
-/*
- * Prefetches the flow table memory that the command at this index will need. Returns false at the end of the command
- * list. Nothing uses the loaded values, so the CPU does not wait for them and can fetch for several commands at once.
- */
-__noinline bool order_prefetch(__u32 index)
+#define PREFETCHED_ORDERS 16
+_Static_assert(FLOW_ORDERS % PREFETCHED_ORDERS == 0, "the command list must consist of whole groups");
+
+/* Returns the hashed position of a command's flow as a flow id, or NO_FLOW at the end of the command list. */
+__noinline int order_locate(__u32 index)
 {
 	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
 	const struct settings *settings = settings_find();
-	const struct flow_bucket *bucket;
 	struct flow_home home;
 
 	if (!order || !settings || order->work == ORDER_NOTHING)
-		return false;
+		return NO_FLOW;
 	home = flow_home(settings, 0, order->family, order->client, order->client_port, order->protocol);
-	bucket = bucket_find(home.bucket);
-	if (bucket)
-		bucket_prefetch(bucket, home.way, order->family);
+	return flow_id(home.bucket, home.way);
+}
+
+/*
+ * Prefetches the flow table memory that a group of commands will need. Returns false at the end of the command list.
+ *
+ * The CPU overlaps cache misses only if few instructions lie between the loads, so all hashes are computed first.
+ */
+__noinline bool order_prefetch(__u32 first)
+{
+	int ids[PREFETCHED_ORDERS];
+
+	for (__u32 i = 0; i < PREFETCHED_ORDERS; i++)
+		ids[i] = order_locate(first + i);
+	for (__u32 i = 0; i < PREFETCHED_ORDERS; i++) {
+		const struct flow_bucket *bucket = ids[i] < 0 ? NULL : bucket_of(ids[i]);
+
+		if (!bucket)
+			return false;
+		/* Fetch a pair of positions for IPv4 too, because a new flow gets the second if the first is taken. */
+		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
+	}
 	return true;
 }
 
@@ -139,7 +166,7 @@ int weir_order(struct __sk_buff *context)
 		return 0;
 	state->jiffies = jiffies();
 #pragma clang loop unroll(disable)
-	for (__u32 i = 0; i < FLOW_ORDERS; i++)
+	for (__u32 i = 0; i < FLOW_ORDERS; i += PREFETCHED_ORDERS)
 		if (!order_prefetch(i))
 			break;
 #pragma clang loop unroll(disable)
