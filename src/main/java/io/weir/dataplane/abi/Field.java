@@ -46,8 +46,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         long at = offset(index);
         return switch (width) {
             case 1 -> struct.get(ValueLayout.JAVA_BYTE, at) & 0xffL;
-            case 2 -> ordered(struct.get(SHORT, at) & 0xffffL);
-            case 4 -> ordered(struct.get(INT, at) & 0xffffffffL);
+            case 2 -> ordered(struct.get(SHORT, at)) & 0xffffL;
+            case 4 -> ordered(struct.get(INT, at)) & 0xffffffffL;
             case 8 -> ordered(struct.get(LONG, at));
             default -> throw new IllegalStateException(name + " is not a number");
         };
@@ -63,11 +63,16 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         int at = struct + offset(index);
         return switch (width) {
             case 1 -> bytes[at] & 0xffL;
-            case 2 -> ordered((short) SHORTS.get(bytes, at) & 0xffffL);
-            case 4 -> ordered((int) INTS.get(bytes, at) & 0xffffffffL);
+            case 2 -> ordered((short) SHORTS.get(bytes, at)) & 0xffffL;
+            case 4 -> ordered((int) INTS.get(bytes, at)) & 0xffffffffL;
             case 8 -> ordered((long) LONGS.get(bytes, at));
             default -> throw new IllegalStateException(name + " is not a number");
         };
+    }
+
+    /** Writes a one-byte field. Unlike {@link #set}, this method is short enough for the C1 compiler to inline. */
+    public void setByte(byte[] struct, int value) {
+        struct[offset] = (byte) value;
     }
 
     public void set(byte[] struct, long value) {
@@ -78,8 +83,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         int at = offset(index);
         switch (width) {
             case 1 -> struct[at] = (byte) value;
-            case 2 -> SHORTS.set(struct, at, (short) ordered(value));
-            case 4 -> INTS.set(struct, at, (int) ordered(value));
+            case 2 -> SHORTS.set(struct, at, ordered((short) value));
+            case 4 -> INTS.set(struct, at, ordered((int) value));
             case 8 -> LONGS.set(struct, at, ordered(value));
             default -> throw new IllegalStateException(name + " is not a number");
         }
@@ -93,8 +98,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         long at = offset(index);
         switch (width) {
             case 1 -> struct.set(ValueLayout.JAVA_BYTE, at, (byte) value);
-            case 2 -> struct.set(SHORT, at, (short) ordered(value));
-            case 4 -> struct.set(INT, at, (int) ordered(value));
+            case 2 -> struct.set(SHORT, at, ordered((short) value));
+            case 4 -> struct.set(INT, at, ordered((int) value));
             case 8 -> struct.set(LONG, at, ordered(value));
             default -> throw new IllegalStateException(name + " is not a number");
         }
@@ -105,7 +110,15 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * inlines only constant layouts.
      */
     private long ordered(long value) {
-        return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
+        return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) : value;
+    }
+
+    private int ordered(int value) {
+        return bigEndian && LITTLE_ENDIAN ? Integer.reverseBytes(value) : value;
+    }
+
+    private short ordered(short value) {
+        return bigEndian && LITTLE_ENDIAN ? Short.reverseBytes(value) : value;
     }
 
     public MemorySegment slice(MemorySegment struct, int index) {

@@ -194,7 +194,7 @@ public final class StoredFlow {
     }
 
     /** Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */
-    private int getByte(Field field) {
+    public int getByte(Field field) {
         return bucket[start + field.offset()] & 0xff;
     }
 

@@ -52,8 +52,8 @@ public final class FlowCommandCodec {
         writeAddress(command, FlowOrder.VIP, vip.address());
         FlowOrder.CLIENT_PORT.set(command, client.port());
         FlowOrder.VIP_PORT.set(command, vip.port());
-        FlowOrder.PROTOCOL.set(command, protocol);
-        FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
+        FlowOrder.PROTOCOL.setByte(command, protocol);
+        FlowOrder.FAMILY.setByte(command, Addresses.number(client.address().family()));
     }
 
     /** The caller must zero {@code command} first, because an IPv4 address fills only part of the field. */
@@ -70,10 +70,10 @@ public final class FlowCommandCodec {
         writeEnds(command, flow.client(), flow.vip(), target, flow.protocol().number());
         FlowOrder.AGE.set(command, ticks(flow.ageMillis()));
         FlowOrder.IDLE.set(command, ticks(flow.idleMillis()));
-        FlowOrder.OWNER.set(command, owner);
+        FlowOrder.OWNER.setByte(command, owner);
         Abi.writeProxy(command, proxyNumber(flow.proxy()));
-        FlowOrder.WORK.set(command, work);
-        FlowOrder.FLAGS.set(command, flow.closeFlags().bits());
+        FlowOrder.WORK.setByte(command, work);
+        FlowOrder.FLAGS.setByte(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             FlowOrder.ACKNOWLEDGMENT.set(command, Integer.toUnsignedLong(splice.offset()));
@@ -125,7 +125,7 @@ public final class FlowCommandCodec {
                 jiffies.millis(Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now)),
                 stored.splice(),
                 stored.source(sources),
-                Tunnel.directReturn(stored.getInt(FlowAbi.Flow.MODE), stored.tunnel()),
-                CloseFlags.among(stored.getInt(FlowAbi.Flow.FLAGS)));
+                Tunnel.directReturn(stored.getByte(FlowAbi.Flow.MODE), stored.tunnel()),
+                CloseFlags.among(stored.getByte(FlowAbi.Flow.FLAGS)));
     }
 }

@@ -42,7 +42,7 @@ public final class FlowCommands implements AutoCloseable {
      * @param results receives each item with its {@code enum order_result}
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
-        return new Batch<>(fill, (item, answer) -> results.accept(item, (int) FlowOrder.RESULT.get(answer, 0, 0)));
+        return new Batch<>(fill, (item, answer) -> results.accept(item, answer[FlowOrder.RESULT.offset()]));
     }
 
     public <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill) {
@@ -90,26 +90,27 @@ public final class FlowCommands implements AutoCloseable {
 
     /** Returns the BPF clock, in jiffies. */
     public long now() {
-        run(new byte[0]);
+        run(new byte[0], 0);
         return FlowCommandAbi.ShadowState.JIFFIES.get(state.get(0));
     }
 
     /** Runs the commands in the array, and overwrites each command with the data path's response. */
-    private synchronized void run(byte[] bytes) {
-        int count = bytes.length / commands.stride();
+    private synchronized void run(byte[] bytes, int count) {
+        int length = count * commands.stride();
         MemorySegment memory = commands.values(count);
-        MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, 0, bytes.length);
+        MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, 0, length);
         if (count < commands.entries()) {
             FlowOrder.WORK.set(commands.value(count), FlowCommandAbi.ORDER_NOTHING);
         }
         program.run();
-        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, bytes.length);
+        MemorySegment.copy(memory, ValueLayout.JAVA_BYTE, 0, bytes, 0, length);
     }
 
     public final class Batch<T> {
         private final BiConsumer<T, byte[]> fill;
         private final BiConsumer<T, byte[]> answers;
         private final List<T> items = new ArrayList<>();
+        private byte[] all = new byte[0];
 
         private Batch(BiConsumer<T, byte[]> fill, BiConsumer<T, byte[]> answers) {
             this.fill = fill;
@@ -128,17 +129,21 @@ public final class FlowCommands implements AutoCloseable {
                 return;
             }
             int stride = commands.stride();
-            byte[] all = new byte[items.size() * stride];
-            for (int i = 0; i < items.size(); i++) {
-                byte[] command = new byte[stride];
+            int count = items.size();
+            if (all.length < count * stride) {
+                all = new byte[count * stride];
+            }
+            byte[] zeros = new byte[stride];
+            byte[] command = new byte[stride];
+            for (int i = 0; i < count; i++) {
+                System.arraycopy(zeros, 0, command, 0, stride); // without C2, Arrays.fill writes single bytes
                 fill.accept(items.get(i), command);
                 System.arraycopy(command, 0, all, i * stride, stride);
             }
-            FlowCommands.this.run(all);
-            byte[] answer = new byte[stride];
-            for (int i = 0; i < items.size(); i++) {
-                System.arraycopy(all, i * stride, answer, 0, stride);
-                answers.accept(items.get(i), answer);
+            FlowCommands.this.run(all, count);
+            for (int i = 0; i < count; i++) {
+                System.arraycopy(all, i * stride, command, 0, stride);
+                answers.accept(items.get(i), command);
             }
             items.clear();
         }
