@@ -100,7 +100,7 @@ __noinline bool order_run(__u32 index)
 	const struct settings *settings = settings_find();
 	struct scratch *scratch = order_scratch_find();
 
-	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
+	if (!order || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
 	if (order->work == ORDER_READ) {
@@ -128,7 +128,7 @@ __noinline int order_locate(__u32 index)
 	const struct settings *settings = settings_find();
 	struct flow_home home;
 
-	if (!order || !settings || order->work == ORDER_NOTHING)
+	if (!order || order->work == ORDER_NOTHING)
 		return NO_FLOW;
 	home = flow_home(settings, 0, order->family, order->client, order->client_port, order->protocol);
 	return flow_id(home.bucket, home.way);

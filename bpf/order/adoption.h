@@ -60,7 +60,7 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 	__u32 age;
 	int id;
 
-	if (!order || !entry || !settings)
+	if (!order || !entry)
 		return true;
 	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED);
 	flow = id < 0 ? NULL : flow_at(id);
@@ -108,7 +108,7 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	const struct target *target;
 	__u32 index;
 
-	if (!order || !entry || !settings || is_adopted(order, entry))
+	if (!order || !entry || is_adopted(order, entry))
 		return ORDER_KEPT;
 	index = order->index;
 	entry->flow.state = order->state;

@@ -57,7 +57,7 @@ __noinline enum order_result order_delete(struct flow_order *order, struct scrat
 	const struct flow *flow;
 	int id;
 
-	if (!order || !scratch || !settings)
+	if (!order || !scratch)
 		return ORDER_REFUSED;
 	if (read_owned_shadow(order, scratch) && delete_shadow(&scratch->shadow, settings))
 		return ORDER_DONE;

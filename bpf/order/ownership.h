@@ -95,7 +95,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	__u32 idle;
 	int id;
 
-	if (!order || !entry || !settings)
+	if (!order || !entry)
 		return ORDER_REFUSED;
 	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED & ~STATE(FLOW_CLOSING));
 	flow = id < 0 ? NULL : flow_at(id);
@@ -132,7 +132,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	struct flow_entry *entry, *known;
 	enum order_result result;
 
-	if (!order || !scratch || !state || !settings)
+	if (!order || !scratch || !state)
 		return ORDER_REFUSED;
 	entry = &scratch->entry;
 	known = &scratch->shadow;
@@ -207,7 +207,7 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 	struct flow_entry *shadow;
 	__u64 word;
 
-	if (!order || !scratch || !settings || !read_owned_shadow(order, scratch))
+	if (!order || !scratch || !read_owned_shadow(order, scratch))
 		return ORDER_ABSENT;
 	shadow = &scratch->shadow;
 	if (!shadow_resolve_target(shadow))
