@@ -264,7 +264,7 @@ public final class HealthProber implements AutoCloseable {
     }
 
     private void ended(ProxyTarget target, WatchedTarget entry, Probe probe, CheckResult result) {
-        if (watched.get(target) != entry) {
+        if (watched.get(target) != entry || runner.isClosed()) {
             return;
         }
         runner.done(target);

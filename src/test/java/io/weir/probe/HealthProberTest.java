@@ -221,6 +221,20 @@ class HealthProberTest {
     }
 
     @Test
+    void a_check_that_is_cancelled_by_a_shutdown_is_ignored() {
+        CompletableFuture<CheckResult> running = new CompletableFuture<>();
+        HealthProber prober = new HealthProber(world, _ -> running, () -> world.now * MILLI, new Random(1));
+        prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        var answer = prober.checkNow(TARGET).orElseThrow();
+
+        prober.close();
+        running.complete(Check.CANCELLED);
+
+        assertThat(answer).isCompleted();
+        assertThat(prober.standings().get(TARGET).last()).isEmpty();
+    }
+
+    @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
