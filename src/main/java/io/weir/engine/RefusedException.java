@@ -39,6 +39,7 @@ public final class RefusedException extends RuntimeException {
     private transient Map<String, String> hosts = Map.of();
     private transient Optional<String> proxy = Optional.empty();
     private transient Optional<Endpoint> target = Optional.empty();
+    private long retryAfterMs;
 
     public RefusedException(Reason reason, String message) {
         super(message);
@@ -81,6 +82,17 @@ public final class RefusedException extends RuntimeException {
     /** The unresolved host names that caused the refusal, each with a message for the operator. */
     public Map<String, String> hosts() {
         return hosts;
+    }
+
+    public static RefusedException noRoom(String message, long retryAfterMs) {
+        RefusedException refused = new RefusedException(Reason.NO_ROOM, message);
+        refused.retryAfterMs = retryAfterMs;
+        return refused;
+    }
+
+    /** The time until the space that recent changes have freed can be reused; 0 if waiting would not help. */
+    public long retryAfterMs() {
+        return retryAfterMs;
     }
 
     public Reason reason() {

@@ -253,7 +253,7 @@ final class ProxyParts {
                 return new GroupPart(group, persistent, served, kind, status);
             } catch (RefusedException noRoom) {
                 String place = "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
-                throw new RefusedException(noRoom.reason(), place + ": " + noRoom.getMessage());
+                throw RefusedException.noRoom(place + ": " + noRoom.getMessage(), noRoom.retryAfterMs());
             }
         }
 

@@ -1,7 +1,6 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.RefusedException;
-import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Image.Slots;
 import io.weir.engine.image.SharedMap;
@@ -15,6 +14,7 @@ import io.weir.policy.Maglev;
 import io.weir.policy.RoundRobinTable;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -96,13 +96,10 @@ final class TableNumbers {
                 return identical;
             }
         }
-        String retry = freed.isEmpty()
-                ? ""
-                : "retry in " + ReuseDelay.IN_FLIGHT_MS / 1000 + " s, when recently replaced tables are free, or ";
-        throw new RefusedException(
-                Reason.NO_ROOM,
-                "no room for the table of another group: all " + SliceSpace.CAPACITY + " slots are taken; " + retry
-                        + "write fewer groups, or give more of them the same targets and weights");
+        throw RefusedException.noRoom(
+                "no room for the table of another group: all " + SliceSpace.CAPACITY
+                        + " slots are taken; write fewer groups, or give more of them the same targets and weights",
+                freed.isEmpty() ? 0 : Collections.max(freed.values()) + ReuseDelay.IN_FLIGHT_MS - now);
     }
 
     private Slice allocate(Slice slice, Slots slots) {

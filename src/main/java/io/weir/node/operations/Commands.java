@@ -1,6 +1,7 @@
 package io.weir.node.operations;
 
 import io.weir.api.InterruptedWaitException;
+import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
@@ -23,10 +24,18 @@ record Commands(Engine engine, Runnable store) {
         return done;
     }
 
-    /** Returns when the change has reached the data path. */
+    /** Returns when the change has reached the data path. Waits once for the space of recently replaced tables. */
     Snapshot execute(Event.Command command) {
         try {
-            return engine.submit(command).get();
+            try {
+                return engine.submit(command).get();
+            } catch (ExecutionException failed) {
+                if (failed.getCause() instanceof RefusedException refused && refused.retryAfterMs() > 0) {
+                    Thread.sleep(refused.retryAfterMs());
+                    return engine.submit(command).get();
+                }
+                throw failed;
+            }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new InterruptedWaitException(

@@ -125,12 +125,17 @@ class EngineTest {
             assertThat(rig.apply(manyProxies(weight))).isCompleted();
         }
 
-        assertThat(rig.apply(manyProxies(14)).exceptionNow()).hasMessageContaining("slots are taken; retry in 2 s");
+        rig.pass(500);
+
+        assertThat(rig.apply(manyProxies(14)).exceptionNow())
+                .isInstanceOfSatisfying(
+                        RefusedException.class,
+                        refused -> assertThat(refused.retryAfterMs()).isEqualTo(1_500));
         assertThat(rig.engine.snapshot().proxies())
                 .hasSize(1_600)
                 .allMatch(status -> status.targets().getFirst().target().weight() == 13);
 
-        rig.pass(2_000);
+        rig.pass(1_500);
 
         assertThat(rig.apply(manyProxies(14))).isCompleted();
     }

@@ -17,6 +17,7 @@ import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
+import io.weir.lab.Await;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -33,12 +34,15 @@ import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
 import io.weir.testing.MemoryDataplane;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,6 +93,43 @@ class OperationsTest {
                 .extracting(status -> status.proxy().name())
                 .containsExactly("web");
         assertThat(loadBalancer.proxies().find("api")).isEmpty();
+    }
+
+    @Test
+    void a_reload_waits_for_the_space_of_recently_replaced_tables() {
+        // The clock stands still, so no space is freed, until the caller sleeps.
+        Thread caller = Thread.currentThread();
+        AtomicLong now = new AtomicLong();
+        try (Engine frozen = new Engine(
+                        MemoryDataplane.attachedTo("eth0"),
+                        (CountedFlows) _ -> 0,
+                        TargetCounters.NONE,
+                        now::get,
+                        Outbox.NONE)
+                .start()) {
+            frozen.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            Operations operations = new EngineOperations(frozen, (IdleProbes) _ -> List.of(), () -> {});
+            IntStream.of(11, 12, 13).forEach(weight -> operations.apply(manyProxies(weight)));
+            CompletableFuture<Void> timePasses = CompletableFuture.runAsync(() -> {
+                Await.until("the caller sleeps", () -> caller.getState() == Thread.State.TIMED_WAITING);
+                now.set(2_000);
+            });
+
+            operations.replace(manyProxies(14));
+
+            timePasses.join();
+            assertThat(operations.status().desired()).contains(manyProxies(14));
+        }
+    }
+
+    private static Desired manyProxies(int weight) {
+        List<Proxy> proxies = new ArrayList<>();
+        for (int port = 1_000; port < 2_600; port++) {
+            List<Target> targets = List.of(
+                    Target.of(Endpoint.of("10.0.0.1", port), weight), Target.of(Endpoint.of("10.0.0.2", port), 10));
+            proxies.add(proxy("p" + port, port).withDefaultGroup(new Group(targets)));
+        }
+        return new Desired(proxies, Settings.DEFAULT);
     }
 
     @Test
