@@ -6,6 +6,8 @@
 
 # shellcheck disable=SC2034 # used by the other launcher scripts
 RUNTIME_PACKAGES=(libbpf1 ip=iproute2 nsenter=util-linux)
+# A quick test for the list above. Asking dpkg would delay every command by 15 ms.
+has_runtime_packages() { [[ -e /usr/lib/$HOSTTYPE-linux-gnu/libbpf.so.1 ]] && hash ip nsenter 2>/dev/null; }
 BUILD_PACKAGES=(mvn=maven clang libbpf-dev linux-libc-dev flock=util-linux)
 # These take about 1 GB.
 TEST_PACKAGES=(
@@ -149,7 +151,7 @@ allow_service_starts() {
 find_java() {
     local home
     for home in "${JAVA_HOME:-}" /usr/lib/jvm/*25* /usr/lib/jvm/* /opt/*jdk* "$TARGET/jdk"; do
-        if [[ -x $home/bin/javac ]] && (($(jdk_version "$home") >= 25)); then
+        if [[ -n $home && -x $home/bin/javac ]] && (($(jdk_version "$home") >= 25)); then
             export JAVA_HOME=$home
             return
         fi
@@ -210,9 +212,11 @@ fetch_java() {
 }
 
 jdk_version() {
-    local version
-    version=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$1/release" 2>/dev/null)
-    echo "${version:-0}"
+    if [[ -r $1/release && $(<"$1/release") =~ JAVA_VERSION=\"([0-9]+) ]]; then
+        echo "${BASH_REMATCH[1]}"
+    else
+        echo 0
+    fi
 }
 
 mount_bpffs() {

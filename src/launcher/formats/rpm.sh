@@ -3,7 +3,7 @@
 # Builds the rpm package from the installation tree. Sourced by package.sh.
 
 # shellcheck source=src/launcher/installers.sh
-. "$(dirname "${BASH_SOURCE[0]}")/../installers.sh"
+. "${BASH_SOURCE[0]%/*}/../installers.sh"
 
 # Arguments: the installation tree, which stays unchanged, the version and the architecture.
 build_rpm() {
