@@ -66,7 +66,6 @@ import io.weir.stats.FlowStream;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -248,7 +247,7 @@ public final class Node implements AutoCloseable {
 
     private void discovered(Event.Discovered lists) {
         engine.report(lists);
-        statistics.latencies().keep(new HashSet<>(engine.snapshot().targets().values()));
+        statistics.latencies().keep(engine.snapshot().targets().values());
     }
 
     private void applySettings(Settings settings) {

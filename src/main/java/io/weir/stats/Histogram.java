@@ -1,7 +1,6 @@
 package io.weir.stats;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -32,13 +31,13 @@ public final class Histogram {
     }
 
     public Distribution distribution() {
-        List<Distribution.Bucket> buckets = new ArrayList<>();
+        Distribution.Bucket[] buckets = new Distribution.Bucket[bounds.size()];
         long below = 0;
-        for (int i = 0; i < bounds.size(); i++) {
+        for (int i = 0; i < buckets.length; i++) {
             below += counts.getAcquire(i);
-            buckets.add(new Distribution.Bucket(bounds.get(i), below));
+            buckets[i] = new Distribution.Bucket(bounds.get(i), below);
         }
         long count = below + counts.getAcquire(bounds.size());
-        return new Distribution(buckets, count, Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
+        return new Distribution(List.of(buckets), count, Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
     }
 }

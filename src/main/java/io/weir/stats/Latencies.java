@@ -4,9 +4,10 @@ import io.weir.model.Endpoint;
 import io.weir.stats.FlowEvent.Closed;
 import io.weir.stats.FlowEvent.Opened;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -69,7 +70,9 @@ public final class Latencies {
         return all;
     }
 
-    public void keep(Set<Endpoint> known) {
-        targets.keySet().retainAll(known);
+    public void keep(Collection<Endpoint> known) {
+        if (!targets.isEmpty()) {
+            targets.keySet().retainAll(new HashSet<>(known));
+        }
     }
 }

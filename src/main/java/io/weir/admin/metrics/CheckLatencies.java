@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The durations of each target's health checks since the node was started. Failed checks are included. */
@@ -15,7 +16,7 @@ public final class CheckLatencies {
 
     private static final List<Duration> BOUNDS = Stream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000)
             .map(Duration::ofMillis)
-            .toList();
+            .collect(Collectors.toUnmodifiableList()); // unlike toList(), this lets all histograms share the list
 
     private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
 

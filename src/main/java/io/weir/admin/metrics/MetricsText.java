@@ -29,14 +29,14 @@ final class MetricsText {
     private static final String TOTAL = "_total";
 
     private static final byte[] INFINITY = bound(Double.POSITIVE_INFINITY);
-    private static final int PART_BYTES = 32 << 10;
+    private static final int PART_BYTES = 128 << 10;
 
     private final Format format;
     private final Consumer<ByteBuffer> parts;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
     /** An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
-    private byte[] text = new byte[2 * PART_BYTES];
+    private byte[] text = new byte[PART_BYTES + PART_BYTES / 8];
 
     private int length;
 

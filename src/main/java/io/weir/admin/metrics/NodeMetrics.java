@@ -59,8 +59,11 @@ public record NodeMetrics(
                 algorithms.add(one == settings.control().loadBalancing().algorithm(), Keyword.nameOf(one));
             }
         });
-        addHostNames(page, snapshot);
-        addSources(page, snapshot);
+        List<ProxyStatus> withNames = snapshot.proxies().stream()
+                .filter(status -> status.proxy().hosts().findAny().isPresent())
+                .toList();
+        addHostNames(page, withNames);
+        addSources(page, withNames);
         MetricFamily results = page.counter("lb_config_reloads_total", "Configuration reloads.", "result");
         for (ReloadCounts.Result result : ReloadCounts.Result.values()) {
             results.add(reloads.count(result), result.word());
@@ -74,10 +77,10 @@ public record NodeMetrics(
         current.forEach((instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));
     }
 
-    private static void addSources(Page page, Snapshot snapshot) {
+    private static void addSources(Page page, List<ProxyStatus> proxies) {
         String help = "The number of targets from SRV records or from a file.";
         MetricFamily family = page.gauge("lb_discovered_targets", help, "proxy_name", "source");
-        for (ProxyStatus status : snapshot.proxies()) {
+        for (ProxyStatus status : proxies) {
             Map<String, Set<Endpoint>> sources = new TreeMap<>();
             status.allTargets().forEach(target -> {
                 TargetSource.of(target.target().destination()).ifPresent(source -> {
@@ -90,10 +93,10 @@ public record NodeMetrics(
         }
     }
 
-    private void addHostNames(Page page, Snapshot snapshot) {
+    private void addHostNames(Page page, List<ProxyStatus> proxies) {
         String help = "Whether the last lookup of a host name found addresses (1=resolved, 0=failed).";
         MetricFamily family = page.gauge("lb_dns_resolution_status", help, "proxy_name", "hostname");
-        for (ProxyStatus status : snapshot.proxies()) {
+        for (ProxyStatus status : proxies) {
             Map<String, Boolean> names = new TreeMap<>();
             status.allTargets().forEach(target -> {
                 if (target.target().destination() instanceof Destination.Named named

@@ -12,7 +12,6 @@ import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Latencies;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +39,13 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    /** @param targets maps data path indices to targets. An index is omitted if it was reassigned during the scrape */
-    private record Scrape(Snapshot snapshot, Map<Integer, Endpoint> targets, Predicate<Endpoint> configured) {
+    /** @param later a snapshot that was taken after the counters were read */
+    private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
+        /** Whether a target has kept its index in the data path during the scrape. */
+        boolean hasKept(int index, Endpoint target) {
+            return later.targets() == snapshot.targets()
+                    || target.equals(later.targets().get(index));
+        }
 
         boolean isConfigured(ProxyTarget target) {
             return configured.test(target.endpoint());
@@ -49,8 +53,10 @@ final class TrafficMetrics {
 
         Optional<ProxyTarget> target(Place place) {
             String proxy = snapshot.proxyNames().get(place.proxy());
-            Endpoint endpoint = targets.get(place.target());
-            return proxy == null || endpoint == null ? Optional.empty() : Optional.of(new ProxyTarget(proxy, endpoint));
+            Endpoint endpoint = snapshot.targets().get(place.target());
+            return proxy == null || endpoint == null || !hasKept(place.target(), endpoint)
+                    ? Optional.empty()
+                    : Optional.of(new ProxyTarget(proxy, endpoint));
         }
     }
 
@@ -58,7 +64,7 @@ final class TrafficMetrics {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
-        Scrape scrape = new Scrape(snapshot, snapshot.targetsStillIn(snapshots.get()), configured(snapshot));
+        Scrape scrape = new Scrape(snapshot, snapshots.get(), configured(snapshot));
         addTargetTraffic(page, scrape, sorted, traffic);
         addProxyTraffic(page, scrape, byProxy);
         addConnections(page, scrape, sorted, connections);
@@ -66,7 +72,7 @@ final class TrafficMetrics {
                 "lb_backend_latency_seconds",
                 "Time from a client's SYN to the backend's reply. Measured only while statistics are enabled.",
                 MetricTargets.SERVER);
-        latencies.keep(new HashSet<>(snapshot.targets().values()));
+        latencies.keep(snapshot.targets().values());
         latencies
                 .handshakes()
                 .forEach((target, times) -> handshakes.add(
@@ -96,7 +102,7 @@ final class TrafficMetrics {
             long active = 0;
             for (Integer index : server.indices()) {
                 Traffic counted = traffic.get(index);
-                if (counted != null && scrape.targets.containsKey(index)) {
+                if (counted != null && scrape.hasKept(index, server.endpoint())) {
                     rows = union(rows, Map.of(index, row(counted)));
                     active += counted.active();
                 }
@@ -140,7 +146,7 @@ final class TrafficMetrics {
             rows.merge(target, Map.of(place, new long[] {counted.opened()}), TrafficMetrics::union);
         }));
         sorted.backends().forEach((target, backend) -> {
-            if (target.endpoint().equals(scrape.targets.get(backend.index()))) {
+            if (backend.index() != 0 && scrape.hasKept(backend.index(), target.endpoint())) {
                 open.add(active.getOrDefault(target, 0L), backend.labels());
                 Map<Place, long[]> own = Objects.requireNonNullElse(rows.remove(target), Map.of());
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
