@@ -74,9 +74,13 @@ public final class NativeFunction {
         return new NativeFunction(LINKER.defaultLookup(), name, result, arguments);
     }
 
-    /** Returns a direct method handle, for fast {@code invokeExact} calls to a libbpf function that returns an int. */
-    public static MethodHandle hot(String name, MemoryLayout... arguments) {
-        return LINKER.downcallHandle(address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, arguments));
+    /**
+     * Returns a direct method handle for a libbpf function that accesses one map entry. Call it with {@code invokeExact}
+     * and an int, two pointers and a long, even if the function takes fewer arguments. It returns an int.
+     */
+    public static MethodHandle hot(String name) {
+        return LINKER.downcallHandle(
+                address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG));
     }
 
     /** Calls a libbpf function, and returns its non-negative result or -errno. */

@@ -5,6 +5,7 @@ import java.util.AbstractList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.RandomAccess;
 
 /**
@@ -51,7 +52,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
      *     note's lookup key
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
-        if (!(elements instanceof AnnotatedList) && note.equals(defaultValue)) {
+        if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {
             return List.copyOf(elements);
         }
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);

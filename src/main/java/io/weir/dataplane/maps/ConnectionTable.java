@@ -4,7 +4,10 @@ import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.linux.bpf.BpfMap;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /**
  * Cleans up the maps {@code connections} and {@code failure_counts}, which hold counters for each proxy and target. The
@@ -45,10 +48,12 @@ final class ConnectionTable {
             return;
         }
         Set<Integer> knownProxies = services.proxies();
-        Set<Integer> knownTargets = targets.read().keySet();
+        Map<Integer, Boolean> seen = new HashMap<>();
+        IntPredicate isKnown =
+                target -> seen.computeIfAbsent(target, _ -> targets.at(target).isPresent());
         connections.removeIf((key, value) -> {
             boolean isConfigured = knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
-                    && knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
+                    && isKnown.test(TargetAbi.ConnectionKey.TARGET.getInt(key));
             // Keep counters that are above 0, because the data path decrements them when the connections end.
             return !isConfigured
                     && PerCpu.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
@@ -57,7 +62,7 @@ final class ConnectionTable {
         failures.removeIf((key, _) -> {
             int target = DiagnosisAbi.FailureKey.TARGET.getInt(key);
             return !knownProxies.contains(DiagnosisAbi.FailureKey.PROXY.getInt(key))
-                    || (target != 0 && !knownTargets.contains(target));
+                    || (target != 0 && !isKnown.test(target));
         });
         removals = 0;
     }

@@ -5,6 +5,7 @@ import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress;
+import java.lang.foreign.ValueLayout;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -46,8 +47,9 @@ final class SlotTable implements AutoCloseable {
 
     Map<Image.GroupKey, Image.Slice> groups() {
         Map<Image.GroupKey, Image.Slice> found = new HashMap<>();
-        for (int i = 0; i < groups.entries(); i++) {
-            long slice = groups.readLong(i, 0);
+        long[] slices = groups.values(groups.entries()).toArray(ValueLayout.JAVA_LONG);
+        for (int i = 0; i < slices.length; i++) {
+            long slice = slices[i];
             int size = (int) (slice >>> 32);
             if (size != 0) {
                 IpAddress.Family family = i % 2 == 0 ? IpAddress.Family.V4 : IpAddress.Family.V6;

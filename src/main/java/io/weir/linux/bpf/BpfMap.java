@@ -34,11 +34,10 @@ public final class BpfMap extends BpfHandle {
 
     public static final long NO_EXIST = 1;
 
-    private static final MethodHandle LOOKUP = NativeFunction.hot("bpf_map_lookup_elem", JAVA_INT, ADDRESS, ADDRESS);
-    private static final MethodHandle UPDATE =
-            NativeFunction.hot("bpf_map_update_elem", JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG);
-    private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem", JAVA_INT, ADDRESS);
-    private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key", JAVA_INT, ADDRESS, ADDRESS);
+    private static final MethodHandle LOOKUP = NativeFunction.hot("bpf_map_lookup_elem");
+    private static final MethodHandle UPDATE = NativeFunction.hot("bpf_map_update_elem");
+    private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem");
+    private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key");
     private static final NativeFunction UPDATE_BATCH =
             NativeFunction.libbpfInt("bpf_map_update_batch", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS);
     private static final NativeFunction CREATE =
@@ -107,7 +106,7 @@ public final class BpfMap extends BpfHandle {
     public boolean lookup(MemorySegment key, MemorySegment value) {
         requireValue(value);
         try {
-            return found("reading", (int) LOOKUP.invokeExact(descriptor(), key, value));
+            return found("reading", (int) LOOKUP.invokeExact(descriptor(), key, value, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }
@@ -215,7 +214,7 @@ public final class BpfMap extends BpfHandle {
 
     public boolean delete(MemorySegment key) {
         try {
-            return found("deleting from", (int) DELETE.invokeExact(descriptor(), key));
+            return found("deleting from", (int) DELETE.invokeExact(descriptor(), key, MemorySegment.NULL, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }
@@ -224,7 +223,7 @@ public final class BpfMap extends BpfHandle {
     /** Copies the key after {@code key} into {@code next}; returns false at the end. A NULL key gets the first key. */
     public boolean nextKey(MemorySegment key, MemorySegment next) {
         try {
-            return found("walking", (int) NEXT.invokeExact(descriptor(), key, next));
+            return found("walking", (int) NEXT.invokeExact(descriptor(), key, next, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }

@@ -56,7 +56,7 @@ public final class BpfObject implements AutoCloseable {
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);
-        MemorySegment bytes = arena.allocate(elf.length, 8);
+        MemorySegment bytes = Libc.allocate(elf.length, arena);
         MemorySegment.copy(elf, 0, bytes, JAVA_BYTE, 0, elf.length);
         this.object =
                 (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);

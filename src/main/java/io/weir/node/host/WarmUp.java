@@ -23,11 +23,13 @@ public final class WarmUp {
 
     /** Call this before creating a logger, or SLF4J may warn that it is not ready. */
     public void await() {
+        if (thread.isAlive()) {
+            LoggerFactory.getILoggerFactory(); // the thread that has time first initializes logging
+        }
         Interrupts.await(thread::join);
     }
 
     private static void run() {
-        LoggerFactory.getILoggerFactory();
         try {
             for (Class<?> needed : List.of(BpfObject.class, BpfMap.class, KernelTypes.class, AbiCheck.class)) {
                 MethodHandles.lookup().ensureInitialized(needed);
@@ -37,5 +39,6 @@ public final class WarmUp {
         } catch (LinkageError failed) {
             // Ignore the error, such as a missing libbpf. The main thread will get the same error and report it.
         }
+        LoggerFactory.getILoggerFactory();
     }
 }
