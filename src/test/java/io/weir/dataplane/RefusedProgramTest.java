@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class RefusedProgramTest {
 
     private final byte[] unchecked = Clang.object("""
-            #include <linux/bpf.h>
+            #include "abi/maps.h"
             #define UNCHECKED(name) __attribute__((section("xdp"))) int name(struct xdp_md *c) { return *(char *)(long)c->data; }
             UNCHECKED(weir_xdp)
             UNCHECKED(weir_xdp_local)
