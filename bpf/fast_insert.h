@@ -8,7 +8,6 @@
 #define WEIR_FAST_INSERT_H
 
 #include "fast_forward.h"
-#include "packet/prefetch.h"
 
 enum first_insert {
 	FIRST_INSERTED = 0,
@@ -16,15 +15,24 @@ enum first_insert {
 	FIRST_REFUSED = -2, /* not inserted: the bucket is full, or this client port may already have a flow */
 };
 
+/* Prefetches the bucket that the entry's key hashes to. */
+static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
+{
+	const struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+
+	if (bucket)
+		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
+}
+
 /*
  * Prefetches the flow table bucket that insert_first() will write.
  *
- * Full NAT and stored session persistence each read another large table. There, choose_first_port() or
- * persistent_target() prefetches the bucket together with that table, so that the two cache misses overlap.
+ * In full NAT, the prefetch is left to choose_first_port(). That function loads the bucket and the NAT port table
+ * together, so that the two cache misses overlap.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
-	if (!(service->flags & (SERVICE_FULL_NAT | SERVICE_STORED)))
+	if (!(service->flags & SERVICE_FULL_NAT))
 		prefetch_home_bucket(entry);
 }
 

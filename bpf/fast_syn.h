@@ -96,15 +96,15 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket now, to overlap with the listener lookup. But if any listener may use full NAT or
-	 * stored session persistence, the best moment depends on the listener; see prefetch_for_insert().
+	 * If full NAT is not in use (port_sets is 0), prefetch the flow's bucket now, to overlap with the listener
+	 * lookup. Otherwise the prefetch happens later, because it depends on the listener's mode.
 	 */
-	if (!settings->port_sets && !settings->proxy_options)
+	if (!settings->port_sets)
 		prefetch_home_bucket(entry);
 	service = listener_find(packet);
 	if (!service || !mode_has_fast_syn(service))
 		return SLOW_PATH;
-	if (settings->port_sets || settings->proxy_options)
+	if (settings->port_sets)
 		prefetch_for_insert(entry, service);
 	if (is_multicast(context, packet) ||
 	    (service->flags & SERVICE_DSR && is_for_own_server_inline(context, packet)) ||

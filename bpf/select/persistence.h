@@ -12,7 +12,6 @@
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
 
-#include "packet/prefetch.h"
 #include "select/load.h"
 #include "select/members.h"
 #include "select/persistence_key.h"
@@ -88,7 +87,6 @@ static __always_inline struct first_choice *first_choice_of(__u32 client)
 __noinline int persistent_target(struct packet *packet, struct service *service, struct choice *choice)
 {
 	const struct settings *settings = settings_find();
-	const struct scratch *scratch = scratch_find();
 	const struct first_choice *first;
 	struct persistence_key key;
 	struct persistence *stored;
@@ -97,8 +95,6 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 	if (!packet || !service || !choice)
 		return -1;
 	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
-	if (scratch) /* the new flow will need its bucket; this cache miss overlaps with that of the next lookup */
-		prefetch_home_bucket(&scratch->entry);
 	stored = bpf_map_lookup_elem(&persistence, &key);
 	index = stored && stored->family && !has_expired(stored) ? stored_target(choice, stored) : -1;
 	if (index >= 0)

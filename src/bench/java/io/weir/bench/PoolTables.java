@@ -134,9 +134,6 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     /** Creates session persistence entries for the first 50,000 client addresses. */
     private void store() {
-        try (MappedArray settings = tables.map(MapShape.SETTINGS).map()) {
-            settings.writeInt(0, NodeAbi.Settings.PROXY_OPTIONS.offset(), 1); // as a node does for such a proxy
-        }
         new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
                 .merge(IntStream.range(0, 50_000)
                         .mapToObj(client -> new PersistenceEntry(
