@@ -21,6 +21,7 @@ import io.weir.failover.RoutedCluster.Layout;
 import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -68,7 +69,7 @@ class BgpTest {
             assertThat(cluster.api(ONE, "GET", "explain?client=192.0.2.200&vip=%s:%d".formatted(Rack.VIP, Rack.PORT)))
                     .contains("10.9.0.1 lies in :source-networks");
 
-            assertThat(cluster.api(ONE, "POST", "standby")).contains("the VIPs have left it\"");
+            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
             cluster.awaitRoutes(TWO);
             allLive(client, CONNECTIONS);
             cluster.api(ONE, "DELETE", "standby");
@@ -327,6 +328,19 @@ class BgpTest {
                     Duration.ofMinutes(1),
                     () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
         }
+    }
+
+    /**
+     * Requests standby, and returns the answer. Retries only while no peer is ready, because the router can have a
+     * peer's route before that peer reports itself ready.
+     */
+    private static String enterStandby(RoutedCluster cluster, Place at) {
+        AtomicReference<String> answer = new AtomicReference<>();
+        Await.until("a peer is ready", () -> {
+            answer.set(cluster.api(at, "POST", "standby"));
+            return !answer.get().contains("no other node can take the VIPs");
+        });
+        return answer.get();
     }
 
     /** Lists the established connections of both servers. */
