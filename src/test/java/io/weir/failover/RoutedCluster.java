@@ -355,6 +355,18 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
+    /** Returns the logs and counters of the running nodes, and the router's BGP sessions, to explain a failure. */
+    public String diagnosis() {
+        return daemons.entrySet().stream()
+                        .flatMap(node -> Stream.concat(
+                                        node.getValue().said().stream(),
+                                        metrics(node.getKey()).stream()
+                                                .filter(line -> line.matches("(lb_cluster|lb_.*reason=).*(?<! 0)")))
+                                .map(line -> node.getKey().role() + ": " + line))
+                        .collect(Collectors.joining("\n", "", "\n"))
+                + rack.in(Rack.ROUTER, "birdc -s " + home(Rack.ROUTER).resolve("bird.ctl") + " show protocols");
+    }
+
     @Override
     public void close() {
         Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()

@@ -147,6 +147,7 @@ class BgpTest {
             cluster.start(ONE);
             cluster.awaitSync(ONE, TWO);
 
+            enterStandby(cluster, TWO);
             assertThat(cluster.weir(TWO, "standby")).contains("the VIPs have left");
             cluster.awaitRoutes(ONE);
             cluster.powerOff(TWO);
@@ -194,6 +195,7 @@ class BgpTest {
     @Tag("slow")
     void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
+                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
             // Simulate an upgrade by resizing the flow table, which also makes the node copy its flows.
             cluster.edit(
@@ -219,6 +221,7 @@ class BgpTest {
     @Tag("slow")
     void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
         try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
+                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             // Start the nodes one at a time. Loading their BPF programs in parallel can exceed the start timeout.
             Stream.of(TWO, THREE, FOUR).forEach(cluster::start);
@@ -261,7 +264,7 @@ class BgpTest {
             cluster.start(THREE);
             cluster.awaitRoutes(ONE, TWO, THREE);
             allLive(client, CONNECTIONS);
-            cluster.weir(ONE, "standby");
+            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
             cluster.awaitRoutes(TWO, THREE);
             allLive(client, CONNECTIONS);
 

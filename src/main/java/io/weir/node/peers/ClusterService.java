@@ -282,6 +282,14 @@ public final class ClusterService implements AutoCloseable {
         if (unfetched.isPresent() || flows.isEmpty()) {
             return unfetched;
         }
+        if (membership.peers().isEmpty()) {
+            return Optional.empty();
+        }
+        // Check the connections again at the end, because the last query for orphans starts a new comparison.
+        return missingConnections().or(orphans::obstacle).or(this::missingConnections);
+    }
+
+    private Optional<String> missingConnections() {
         Map<NodeId, ReplicationStatus.Peer> links = replication().peers();
         for (NodeId peer : membership.peers()) {
             ReplicationStatus.Peer link = links.get(peer);
@@ -289,14 +297,19 @@ public final class ClusterService implements AutoCloseable {
                 return Optional.of("the connections of " + membership.nameOf(peer) + " are not synchronised yet");
             }
         }
-        return membership.peers().isEmpty() ? Optional.empty() : orphans.obstacle();
+        return Optional.empty();
     }
 
     private Optional<String> queryOrphans() {
-        return askPeers()
-                .holderOfOrphans(membership.self(), replication())
-                .map(peer -> membership.nameOf(peer)
-                        + " holds connections of an absent node, which no node has taken over yet");
+        Optional<NodeId> holder = askPeers().holderOfOrphans(membership.self(), replication());
+        if (holder.isPresent()) {
+            initialSync.awaitOrphans();
+        } else {
+            // A peer may have just taken over connections that have not arrived here yet.
+            flows.ifPresent(thread -> thread.compareNow().join());
+        }
+        return holder.map(peer ->
+                membership.nameOf(peer) + " holds connections of an absent node, which no node has taken over yet");
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.node.peers;
 
+import io.weir.flow.Replication;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -20,6 +21,13 @@ public final class InitialSync {
 
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
+    /**
+     * The timeout while the peers hold connections of an absent node. The peers take those connections over in two
+     * steps, and may wait before each step.
+     */
+    private static final Duration ORPHAN_TIMEOUT =
+            Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);
+
     private final LongSupplier nanos;
     private final Supplier<Optional<String>> exclusion;
     private final Supplier<Optional<String>> missing;
@@ -30,6 +38,7 @@ public final class InitialSync {
 
     private long progressAt;
     private boolean done;
+    private volatile Duration timeout = STALL_TIMEOUT;
 
     /**
      * @param resumed whether the BPF maps already hold the peers' connections, from an earlier Weir process
@@ -51,6 +60,11 @@ public final class InitialSync {
         this.progress = progress;
     }
 
+    /** Extends the timeout, so that the peers have time to take over the connections of an absent node. */
+    void awaitOrphans() {
+        timeout = ORPHAN_TIMEOUT;
+    }
+
     synchronized Optional<String> behind() {
         if (done) {
             return Optional.empty();
@@ -66,9 +80,9 @@ public final class InitialSync {
             progressSeen = received;
             progressAt = now;
         }
-        boolean isLate = now - progressAt >= STALL_TIMEOUT.toNanos();
+        boolean isLate = now - progressAt >= timeout.toNanos();
         if (isLate && awaited.isPresent()) {
-            long seconds = STALL_TIMEOUT.toSeconds();
+            long seconds = timeout.toSeconds();
             LOG.warn("cluster: this node is ready after {} s without progress, although {}", seconds, awaited.get());
         }
         done = awaited.isEmpty() || isLate;

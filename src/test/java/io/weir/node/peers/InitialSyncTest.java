@@ -2,6 +2,7 @@ package io.weir.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -73,6 +74,18 @@ class InitialSyncTest {
         now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
         assertThat(sync.behind()).isPresent();
         now++;
+        assertThat(sync.behind()).isEmpty();
+    }
+
+    @Test
+    void the_wait_outlasts_both_steps_in_which_peers_take_over_the_connections_of_an_absent_node() {
+        InitialSync sync = new InitialSync(false, () -> now, Optional::empty, () -> Optional.of("orphans"), () -> 0);
+        assertThat(sync.behind()).isPresent();
+        sync.awaitOrphans();
+
+        now += Duration.ofSeconds(89).toNanos();
+        assertThat(sync.behind()).contains("orphans");
+        now += Duration.ofSeconds(1).toNanos();
         assertThat(sync.behind()).isEmpty();
     }
 }
