@@ -198,7 +198,7 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 
 /*
  * Takes over a dead peer's flow by turning its replica into a local flow. If a conflicting local flow exists, the
- * replica is removed instead.
+ * replica is removed instead. If the command names no owner, any peer's replica of the same connection is taken over.
  */
 __noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
 {
@@ -207,9 +207,12 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 	struct flow_entry *shadow;
 	__u64 word;
 
-	if (!order || !scratch || !read_owned_shadow(order, scratch))
+	if (!order || !scratch)
 		return ORDER_ABSENT;
 	shadow = &scratch->shadow;
+	if (!record_peek(shadow, DIRECTION_FORWARD, SHADOWED) ||
+	    (order->owner ? shadow->flow.owner != order->owner : !is_same_connection(shadow->id, &scratch->entry)))
+		return ORDER_ABSENT;
 	if (!shadow_resolve_target(shadow))
 		return ORDER_UNKNOWN;
 	word = flow_next(flow_word(&shadow->flow), ON_CONFIRM,

@@ -9,6 +9,7 @@
 # - Open IPv6-to-IPv4 connections do not hinder the replication of other connections.
 # - :per-datagram, :on-idle :reset, :source-networks and a target file work, although only the new node uses them.
 # - The old node ignores the cluster messages with which nodes compare their discovered targets.
+# - The new node's connections survive if that node dies while the old node is upgraded.
 #
 # Needs root, git, openssl and python3.
 set -euo pipefail
@@ -18,7 +19,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 new=$(cd "$here/../../.." && pwd)
 old=$new/target/upgrade/$revision
 work=$(mktemp -d)
-processes=()
+processes=() nodes=()
 # shellcheck disable=SC2317 # it is called indirectly, through the function "await"
 in_host() { nsenter --net="/run/netns/weirmix-$1" "${@:2}"; }
 
@@ -136,7 +137,7 @@ nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
 processes+=($!)
 for host in old new; do
 	nsenter --net="/run/netns/weirmix-$host" "${!host}/weir" run -c "$work/$host.edn" >"$work/$host.log" 2>&1 &
-	processes+=($!)
+	processes+=($!) nodes+=($!)
 done
 # shellcheck disable=SC2317 # await calls it
 held() { metric "$1" lb_cluster_conntrack_sync ">= 20"; }
@@ -243,4 +244,20 @@ resume large "$large"
 [[ $expected == unprotected ]] || lead old
 resume split "$split"
 await "the nodes are still in one cluster" together
+
+# Upgrade the earlier node while its peer is dead. Only the earlier node's replicas then know the peer's connections.
+lead new
+before=$(in_host old curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_cluster_conntrack_sync" { print $2 }')
+connect orphaned hold 80
+orphaned=$!
+await "the earlier node has replicas of the new connections" metric old lb_cluster_conntrack_sync ">= $before + 5"
+kill -KILL "${nodes[@]}"
+wait "${nodes[@]}" 2>/dev/null || true
+# Change the target's port, so that a connection without a flow record cannot reach its server by chance.
+sed -i 's/:port 8080/:port 8079/' "$work/old.edn"
+nsenter --net=/run/netns/weirmix-old "$new/weir" run -c "$work/old.edn" >"$work/upgraded.log" 2>&1 &
+processes+=($!)
+await "the upgraded node is ready" grep -q "ready:" "$work/upgraded.log"
+lead old
+resume orphaned "$orphaned"
 exit "$status"

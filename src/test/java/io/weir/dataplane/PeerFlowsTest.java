@@ -7,9 +7,12 @@ import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.maps.StubPrograms;
+import io.weir.dataplane.upgrade.LoadedPrograms;
+import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.flow.FlowCopies;
@@ -204,15 +207,57 @@ class PeerFlowsTest {
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
-        // Opening with a larger size migrates the replicated flows to a new table.
-        try (KernelDataplane larger = open(200)) {
+        // Small limits all use the smallest flow table, so only a large limit causes a migration.
+        try (KernelDataplane larger = open(10 * FLOWS)) {
             ShadowTable shadows = larger.shadows(() -> PROXIES);
-            assertThat(shadows.capacity()).isEqualTo(200);
+            assertThat(shadows.capacity()).isEqualTo(10 * FLOWS);
             assertThat(larger.ownFlows(() -> PROXIES).table()).isEqualTo(table);
             assertThat(shadows.size()).isEqualTo(2);
             assertThat(shadows.count(another)).isEqualTo(1);
             assertThat(shadows.put(PEER, List.of(flow(4))).stored()).isEqualTo(1);
             assertThat(shadows.size()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void replicas_keep_their_translation_and_age_when_the_flow_table_is_resized() {
+        List<FlowRecord> sent = List.of(
+                flow(0),
+                FlowCopies.withSplice(flow(1), Optional.of(new Flow.Splice(0xfedcba98, 0xc8))),
+                FlowCopies.withSource(
+                        flow(2),
+                        Optional.of(new TranslatedSource(new Flow.Peer(IpAddress.parse("10.0.0.9"), 20_000), false))));
+        try (KernelDataplane before = open(100)) {
+            before.shadows(() -> PROXIES).put(PEER, sent);
+        }
+        try (KernelDataplane larger = open(10 * FLOWS)) {
+            List<FlowRecord> copied = new ArrayList<>();
+            assertThat(larger.shadows(() -> PROXIES).claim(PEER, copied::add)).isEqualTo(3);
+            assertThat(copied)
+                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("ageMillis", "idleMillis")
+                    .containsExactlyInAnyOrderElementsOf(sent)
+                    .allSatisfy(
+                            flow -> assertThat(flow.age()).isBetween(Duration.ofSeconds(119), Duration.ofMinutes(4)));
+        }
+    }
+
+    @Test
+    void a_replica_that_becomes_a_local_flow_during_a_resize_is_local_in_the_new_table() {
+        try (KernelDataplane before = open(100)) {
+            ShadowTable old = before.shadows(() -> PROXIES);
+            old.put(PEER, List.of(flow(1), flow(2)));
+            LoadedPrograms.Options options =
+                    new LoadedPrograms.Options(StubPrograms.files(), TcHook.Kind.ofKernel(), Set.of(), step -> {
+                        if (step == Takeover.Step.COPIED) {
+                            assertThat(old.claim(PEER, flow -> flow.client().equals(flow(1).client())))
+                                    .isEqualTo(1);
+                        }
+                    });
+            try (KernelDataplane larger = KernelDataplane.open(settings(10 * FLOWS), options)) {
+                assertThat(larger.ownFlows(() -> PROXIES).find(flow(1))).isPresent();
+                assertThat(larger.ownFlows(() -> PROXIES).find(flow(2))).isEmpty();
+                assertThat(larger.shadows(() -> PROXIES).count(PEER)).isEqualTo(1);
+            }
         }
     }
 
@@ -265,12 +310,15 @@ class PeerFlowsTest {
         }
     }
 
-    private KernelDataplane open(int connections) {
-        Settings settings = Settings.DEFAULT
+    private Settings settings(int connections) {
+        return Settings.DEFAULT
                 .withPinPath(pins)
                 .withMaxConnections(connections)
                 .withControl(control());
-        KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of());
+    }
+
+    private KernelDataplane open(int connections) {
+        KernelDataplane dataplane = KernelDataplane.open(settings(connections), StubPrograms.files(), Set.of());
         dataplane.apply(new Write.PutTarget(1, target(0)));
         dataplane.apply(new Write.PutTarget(2, target(1)));
         return dataplane;

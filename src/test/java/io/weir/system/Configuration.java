@@ -88,10 +88,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     }
 
     /** Returns the text of one node's configuration file. */
-    String file(int node, Path pins, Path birdSocket, Path hook) {
+    String file(int node, Path pins, Path birdSocket, Path hook, int maxConnections) {
         int net = scenario.serverNet();
         List<String> own = new ArrayList<>();
-        own.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections 10000".formatted(pins));
+        own.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections %d".formatted(pins, maxConnections));
         own.add(":commands {\"notify\" [\"/bin/true\"] \"cloud\" [\"/bin/sh\" \"%s\"]}".formatted(hook));
         if (scenario.has(Feature.ADDRESS_HOOK)) {
             own.add(":address-hook \"cloud\"");

@@ -128,6 +128,8 @@ enum Feature {
     TARGETS_FROM_SRV(Kind.NEWER_OPTION),
 
     REBALANCE(Kind.NEWER_EVENT),
+    /** A restart with a larger flow table. Like an upgrade, it copies all flows and replicas. */
+    RESIZE(Kind.NEWER_EVENT),
 
     /** The network ignores ARP announcements, so a new master must run a script to move the VIPs. See {@link Cloud}. */
     ADDRESS_HOOK(Kind.NEWER_SITE);

@@ -39,6 +39,7 @@ final class Node {
     private final Path checkout;
     private final List<Program> processes = new ArrayList<>();
     private int boots;
+    private int maxConnections = 10_000;
     private String hosts = "";
     private List<String> dnsRecords = List.of();
     private int bootOfDns;
@@ -99,12 +100,22 @@ final class Node {
     }
 
     void configure(Configuration configuration) {
-        lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook")));
+        lab.write(
+                this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
         // Use 127.0.0.1 as the name server, so that lookups of unknown names fail at once. Either nothing listens
         // there, or the test's own DNS server answers without forwarding the query.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
+    }
+
+    /** Raises the connection limit in the node's file, so that the next start copies all flows to a new table. */
+    void enlargeFlowTable() {
+        String text = Run.command("cat", file("weir.edn").toString());
+        lab.write(
+                this + "-weir.edn",
+                text.replace(":max-connections " + maxConnections, ":max-connections " + 2 * maxConnections));
+        maxConnections *= 2;
     }
 
     void writeHosts(Configuration configuration) {

@@ -132,7 +132,7 @@ class SystemScenariosTest {
         scenarios(50)
                 .forEach(scenario -> Stream.of(Version.values()).forEach(version -> {
                     String text = new Configuration(scenario, version)
-                            .file(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"));
+                            .file(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"), 10_000);
                     assertThat(ConfigFile.parse(text, "seed " + scenario.seed()).proxies())
                             .hasSizeGreaterThanOrEqualTo(scenario.services().size());
                 }));

@@ -187,6 +187,11 @@ final class Trial {
         NodeEvents nodes = new NodeEvents(site, history);
         ServerEvents servers = new ServerEvents(site, history, site.scenario.victim(event));
         switch (event) {
+            case RESIZE ->
+                nodes.restart(false, node -> {
+                    node.enlargeFlowTable();
+                    node.startAndAwait();
+                });
             case KILL, RESTART -> nodes.restart(event == Feature.KILL, Node::startAndAwait);
             case POWER_OFF -> nodes.powerOff(Node::startAndAwait);
             case STANDBY, PLANNED_REBOOT -> nodes.standby(event == Feature.PLANNED_REBOOT);

@@ -4,6 +4,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.host.MapSets;
 import io.weir.model.Flow;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /** Reads the flows from the BPF maps of the data path that an upgrade replaces. */
 interface EarlierFlows {
@@ -14,6 +15,9 @@ interface EarlierFlows {
         public void each(Consumer<EarlierFlow> consumer) {}
 
         @Override
+        public void eachReplica(ObjIntConsumer<EarlierFlow> consumer) {}
+
+        @Override
         public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
             return true;
         }
@@ -21,6 +25,9 @@ interface EarlierFlows {
 
     /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
+
+    /** Visits the flows replicated from peers, each with its owner's index in the map {@code shadow_owners}. */
+    void eachReplica(ObjIntConsumer<EarlierFlow> consumer);
 
     /** Whether this flow is still established in the pre-upgrade maps. Returns true if that is unknown. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);

@@ -112,8 +112,7 @@ public record LoadedPrograms(
                     MapShape.TARGET_COUNTERS,
                     MapShape.LOADS,
                     MapShape.CONNECTIONS,
-                    MapShape.SHADOW_STATE,
-                    MapShape.SHADOW_OWNERS));
+                    MapShape.SHADOW_STATE));
         }
         return replaced;
     }

@@ -3,6 +3,7 @@ package io.weir.dataplane.upgrade;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
+import io.weir.dataplane.abi.FlowCommandAbi.FlowOrder;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
@@ -46,11 +47,10 @@ final class Migration {
      * The maps that an upgrade does not copy directly. Their contents are handled as follows:
      *
      * <ul>
-     *   <li>Flows: the new BPF programs insert them, with their counters and source ports.
+     *   <li>Flows and replicas: the new BPF programs insert them, with their counters and source ports.
      *   <li>Caches and scratch maps: the kernel or this process refills them.
      *   <li>Rate limits: they restart with full token buckets.
      *   <li>Packet counts by reason code: they are dropped, because the codes may differ between versions.
-     *   <li>Replicated flows: the peers resend them.
      * </ul>
      */
     private static final Set<String> NOT_COPIED = Set.of(
@@ -77,7 +77,6 @@ final class Migration {
             MapShape.ANNOUNCEMENTS,
             MapShape.VERDICTS,
             MapShape.SHADOW_STATE,
-            MapShape.SHADOW_OWNERS,
             MapShape.FLOW_ORDERS,
             MapShape.ORDER_SCRATCH,
             MapShape.FAILURE_MARKS,
@@ -113,6 +112,8 @@ final class Migration {
     private boolean hasCopiedMaps;
     private int lost;
     private int moved;
+    private int replicas;
+    private int lostReplicas;
 
     Migration(MapSets.Opened source, BpfObjects objects, FlowCommands commands) {
         Map<String, BpfMap> before = source.maps();
@@ -155,6 +156,50 @@ final class Migration {
         // Skip ended flows (state REPLACED). But copy flows deleted by an operator, whose packets must still be
         // rejected.
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
+    }
+
+    /**
+     * Copies the replicas of the peers' flows. A live peer would resend them, but a peer that dies during the upgrade
+     * cannot. Call this after {@link #copyFlows}, so that this node's own flows come first if the new table is small.
+     */
+    void copyReplicas() {
+        LongSupplier clock = clock();
+        FlowCommands.Batch<Map.Entry<EarlierFlow, Integer>> batch = commands.batch(
+                (replica, command) -> {
+                    replica.getKey().write(command, FlowState.SHADOWED, clock.getAsLong());
+                    FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_PUT);
+                    FlowOrder.OWNER.set(command, replica.getValue());
+                },
+                (_, result) -> {
+                    if (result == FlowCommandAbi.ORDER_REFUSED) {
+                        lostReplicas++;
+                    } else {
+                        replicas++;
+                    }
+                });
+        flows.eachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
+        batch.run();
+    }
+
+    /**
+     * Takes over the replicas that packets turned into local flows in the old table after the first pass. The peers
+     * learn that this node owns those flows, so the new table must own them too.
+     *
+     * @param since a time just before the first pass began, in jiffies
+     */
+    void claimMovedFlows(long since) {
+        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+                (flow, command) -> {
+                    flow.write(command, flow.state(), since);
+                    FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
+                },
+                (_, _) -> {});
+        flows.each(flow -> {
+            if (flow.state() == FlowState.ESTABLISHED && isYounger(flow.seen(), since)) {
+                batch.add(flow);
+            }
+        });
+        batch.run();
     }
 
     /** Call this before any BPF program starts to use the new maps. */
@@ -244,6 +289,10 @@ final class Migration {
     String summary() {
         return Plural.of(moved, "flow was", "flows were") + " copied"
                 + (lost == 0 ? "" : ", " + lost + " did not fit: raise :max-connections")
+                + (replicas == 0 ? "" : "; " + Plural.of(replicas, "replica was", "replicas were") + " copied")
+                + (lostReplicas == 0
+                        ? ""
+                        : "; " + Plural.of(lostReplicas, "replica") + " did not fit: raise :max-connections")
                 + (incompatible.isEmpty() ? "" : "; not copied: " + String.join(", ", incompatible));
     }
 }

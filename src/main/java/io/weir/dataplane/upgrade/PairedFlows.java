@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Reads the flow tables of Weir's first release. That layout has two entries per flow (one for each direction), one
@@ -55,6 +56,48 @@ final class PairedFlows implements EarlierFlows {
             });
         }
         map("half_open_flows").ifPresent(table -> eachHalfOpen(table, consumer));
+    }
+
+    @Override
+    public void eachReplica(ObjIntConsumer<EarlierFlow> consumer) {
+        map("shadows4").ifPresent(table -> eachReplica(table, IpAddress.Family.V4, consumer));
+        map("shadows6").ifPresent(table -> eachReplica(table, IpAddress.Family.V6, consumer));
+    }
+
+    private static void eachReplica(BpfMap table, IpAddress.Family family, ObjIntConsumer<EarlierFlow> consumer) {
+        Layout keys = EarlierTypes.key(table);
+        Layout values = EarlierTypes.value(table);
+        table.forEach((key, value) -> {
+            EarlierFlow replica = new EarlierFlow(
+                    peer(keys, "client", "client_port", key, family),
+                    peer(values, "vip", "vip_port", value, family),
+                    peer(values, "target", "target_port", value, family),
+                    keys.field("protocol").getInt(key),
+                    FlowState.SHADOWED,
+                    0,
+                    0,
+                    (int) number(values.field("proxy"), value),
+                    0,
+                    0,
+                    0,
+                    values.field("heard").get(value),
+                    values.field("created").get(value),
+                    EarlierFlow.UNCOUNTED,
+                    EarlierFlow.Translation.NONE);
+            int owner = values.field("owner").getInt(value);
+            if (owner != 0) { // owner 0 marks a removed replica
+                consumer.accept(replica, owner);
+            }
+        });
+    }
+
+    /** Reads a number that some versions store as a little-endian byte array. */
+    private static long number(Field field, MemorySegment entry) {
+        long number = 0;
+        for (int i = field.count() - 1; i >= 0; i--) {
+            number = number << Byte.SIZE | field.get(entry, i);
+        }
+        return number;
     }
 
     @Override
@@ -134,26 +177,16 @@ final class PairedFlows implements EarlierFlows {
                     state,
                     flags,
                     0,
-                    (int) number(entry, "proxy"),
+                    (int) number(values.field("proxy"), entry),
                     values.field("target").getInt(entry),
                     // Read the low bytes of the ACK number. The old format stores them in the reply entry's "proxy"
                     // field.
-                    replied ? number(value, "proxy") : 0,
+                    replied ? number(values.field("proxy"), value) : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
                     counts,
                     EarlierFlow.Translation.NONE));
-        }
-
-        /** Reads a number that some versions store as a little-endian byte array. */
-        private long number(MemorySegment entry, String name) {
-            Field field = values.field(name);
-            long number = 0;
-            for (int i = field.count() - 1; i >= 0; i--) {
-                number = number << Byte.SIZE | field.get(entry, i);
-            }
-            return number;
         }
 
         private Flow.Totals totals(Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -76,14 +77,25 @@ final class RecordedFlows implements EarlierFlows {
             FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
                 if (stored.state() != FlowState.SHADOWED && stored.state() != FlowState.NONE) {
                     Optional<Flow.Totals> counted = hasCurrentLayout ? totals.of(stored) : totals.of(stored, 0);
-                    consumer.accept(flow(
-                            stored,
-                            counted.orElse(EarlierFlow.UNCOUNTED),
-                            hasCurrentLayout ? EarlierFlow.Translation.of(stored) : EarlierFlow.Translation.NONE));
+                    consumer.accept(flow(stored, counted.orElse(EarlierFlow.UNCOUNTED), translation(stored)));
                 }
                 return true;
             });
         }
+    }
+
+    @Override
+    public void eachReplica(ObjIntConsumer<EarlierFlow> consumer) {
+        FlowTable.walkRecords(source.map(MapShape.FLOWS), stored -> {
+            if (stored.state() == FlowState.SHADOWED) {
+                consumer.accept(flow(stored, EarlierFlow.UNCOUNTED, translation(stored)), stored.owner());
+            }
+            return true;
+        });
+    }
+
+    private EarlierFlow.Translation translation(StoredFlow stored) {
+        return hasCurrentLayout ? EarlierFlow.Translation.of(stored) : EarlierFlow.Translation.NONE;
     }
 
     static EarlierFlow flow(StoredFlow stored, Flow.Totals totals, EarlierFlow.Translation translation) {

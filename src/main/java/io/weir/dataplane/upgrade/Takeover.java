@@ -156,6 +156,9 @@ public final class Takeover implements AutoCloseable {
         steps.accept(Step.EXPIRY);
         pauseExpiry(sources, jiffies);
         migrations.forEach(migration -> migration.complete(since));
+        if (sizes.shadows() > 0) {
+            migrations.forEach(migration -> migration.claimMovedFlows(since));
+        }
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));
         pauseExpiry(sources, jiffies);
         sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
@@ -200,6 +203,10 @@ public final class Takeover implements AutoCloseable {
             begin(jiffies); // write the settings again, because copyMaps() has replaced them with the old ones
             pauseExpiry(sources, jiffies);
             newest.copyFlows();
+            if (sizes.shadows() > 0) {
+                pauseExpiry(sources, jiffies);
+                newest.copyReplicas();
+            }
             newest.copyCounts();
             migrations.add(newest);
         }
