@@ -46,7 +46,7 @@ final class ClusterCommand extends NodeCommand {
     private String peer = "";
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(
                 !action.matches("status|nodes|sync|diff|invite|forget"),
                 "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + action + "'");
@@ -55,24 +55,21 @@ final class ClusterCommand extends NodeCommand {
         refuseIf(
                 !takesNode && !peer.isEmpty(),
                 "'weir cluster " + action + "' takes no argument, but got '" + peer + "'");
-    }
 
-    @Override
-    void run(NodeClient node) {
         switch (action) {
-            case "nodes" -> nodes(node);
-            case "sync" -> showMessage(node.post("cluster/sync"));
-            case "diff" -> diff(node);
-            case "invite" -> invite(node);
-            case "forget" -> showMessage(node.delete(NodeClient.path("cluster", "nodes", peer)));
-            default -> status(node);
+            case "nodes" -> nodes();
+            case "sync" -> showMessage(node().post("cluster/sync"));
+            case "diff" -> diff();
+            case "invite" -> invite();
+            case "forget" -> showMessage(node().delete(NodeClient.path("cluster", "nodes", peer)));
+            default -> status();
         }
     }
 
-    private void status(NodeClient node) {
-        show(node.get("cluster/status"), ClusterView.class, cluster -> {
+    private void status() {
+        show(node().get("cluster/status"), ClusterView.class, cluster -> {
             print(cluster);
-            node.find("cluster/diff").ifPresent(this::printSummary);
+            node().find("cluster/diff").ifPresent(this::printSummary);
         });
     }
 
@@ -120,8 +117,8 @@ final class ClusterCommand extends NodeCommand {
         return table;
     }
 
-    private void nodes(NodeClient node) {
-        JsonNode nodes = node.get("cluster/nodes");
+    private void nodes() {
+        JsonNode nodes = node().get("cluster/nodes");
         Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
         nodes.forEachEntry((id, json) -> {
             ClusterNodeView member = ViewReader.read(json, ClusterNodeView.class);
@@ -135,8 +132,8 @@ final class ClusterCommand extends NodeCommand {
         show(nodes, () -> table.print(out()));
     }
 
-    private void diff(NodeClient node) {
-        JsonNode response = node.get("cluster/diff");
+    private void diff() {
+        JsonNode response = node().get("cluster/diff");
         DifferencesView view = ViewReader.read(response, DifferencesView.class);
         show(response, () -> print(view));
         markFailedIf(!differences(view).isEmpty());
@@ -173,8 +170,8 @@ final class ClusterCommand extends NodeCommand {
         return all;
     }
 
-    private void invite(NodeClient node) {
-        show(node.post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
+    private void invite() {
+        show(node().post("cluster/invite"), InvitationView.class, invitation -> out().println(invitation.command()));
         note(
                 "run this on the new node within ten minutes; it works once, and anyone who has it gets the cluster's key");
         note("if the new node still runs HAProxy, nginx or LVS, add --from FILE with that program's configuration");

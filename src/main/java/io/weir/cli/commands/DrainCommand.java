@@ -64,15 +64,12 @@ final class DrainCommand extends NodeCommand {
     private boolean ifNeeded;
 
     @Override
-    void validateOptions() {
+    void run() {
         requireTargets(target);
         refuseIf(
                 timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS),
                 "--timeout must be from 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
-    }
 
-    @Override
-    void run(NodeClient node) {
         Map<String, Object> request = new LinkedHashMap<>(Map.of("target", target));
         if (proxy != null) {
             request.put("proxy", proxy);
@@ -80,9 +77,9 @@ final class DrainCommand extends NodeCommand {
         if (timeout != null) {
             request.put("timeout-ms", timeout * 1000L);
         }
-        NodeClient.Response response = node.send("POST", "drains", request);
+        NodeClient.Response response = node().send("POST", "drains", request);
         JsonNode started = wait || ifNeeded
-                ? response.unless("not-now").map(this::filterByProxy).orElseGet(() -> drains(node))
+                ? response.unless("not-now").map(this::filterByProxy).orElseGet(this::drains)
                 : filterByProxy(response.json());
         if (!wait) {
             print(started);
@@ -92,7 +89,7 @@ final class DrainCommand extends NodeCommand {
             out().println(target + " gets no new connections; "
                     + DrainRows.remaining(ViewReader.list(started, DrainView.class)));
         }
-        JsonNode ended = await(node, started);
+        JsonNode ended = await(started);
         print(ended);
         markFailedIf(states(ended).anyMatch(state -> state != DrainStatus.State.COMPLETED));
     }
@@ -110,7 +107,7 @@ final class DrainCommand extends NodeCommand {
         return ViewReader.filter(drains, DrainView.class, drain -> proxy == null || proxy.equals(drain.proxyName()));
     }
 
-    private JsonNode await(NodeClient node, JsonNode started) {
+    private JsonNode await(JsonNode started) {
         JsonNode now = started;
         long lastResponseNanos = System.nanoTime();
         while (states(now).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
@@ -118,7 +115,7 @@ final class DrainCommand extends NodeCommand {
                 throw CommandFailure.failed("interrupted; the drain continues");
             }
             try {
-                now = drains(node);
+                now = drains();
                 lastResponseNanos = System.nanoTime();
             } catch (CommandFailure failed) {
                 if (failed.exitCode() != ExitCode.UNREACHABLE
@@ -130,8 +127,8 @@ final class DrainCommand extends NodeCommand {
         return now;
     }
 
-    private JsonNode drains(NodeClient node) {
-        return node.find(NodeClient.path("drains", target))
+    private JsonNode drains() {
+        return node().find(NodeClient.path("drains", target))
                 .map(this::filterByProxy)
                 .filter(drains -> !drains.isEmpty())
                 .orElseThrow(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.commands;
 
-import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Table;
@@ -36,12 +35,12 @@ final class ExplainCommand extends NodeCommand {
     private @Nullable String sni;
 
     @Override
-    void run(NodeClient node) {
+    void run() {
         QueryString query = QueryString.of("client", client)
                 .with("vip", vip)
                 .with("udp", udp)
                 .with("sni", sni);
-        show(node.get("explain" + query.text()), Explanation.class, explanation -> {
+        show(node().get("explain" + query.text()), Explanation.class, explanation -> {
             Table table = new Table("STEP", "");
             String last = "";
             for (Explanation.Step step : explanation.steps()) {
@@ -50,6 +49,6 @@ final class ExplainCommand extends NodeCommand {
             }
             table.printWrapped(out());
         });
-        NodeStatus.backupNote(node).ifPresent(this::note);
+        NodeStatus.backupNote(node()).ifPresent(this::note);
     }
 }

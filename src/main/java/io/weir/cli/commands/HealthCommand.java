@@ -56,8 +56,7 @@ final class HealthCommand extends NodeCommand {
     @Mixin
     private final CheckOverrideOptions trial = new CheckOverrideOptions();
 
-    @Override
-    void validateOptions() {
+    private void validateOptions() {
         refuseIf(
                 force != null && !force.matches("healthy|unhealthy|auto"),
                 "--force must be healthy, unhealthy or auto, not '" + force + "'");
@@ -77,26 +76,27 @@ final class HealthCommand extends NodeCommand {
     }
 
     @Override
-    void run(NodeClient node) {
+    void run() {
+        validateOptions();
         if (proxy == null && !isJson()) {
-            print(node.getAsync("health", TargetRow::parse).get());
+            print(node().getAsync("health", TargetRow::parse).get());
         } else if (proxy == null || target == null) {
             JsonNode health = proxy == null
-                    ? node.get("health")
-                    : JsonNodeFactory.instance.arrayNode().add(node.get(NodeClient.path("health", proxy)));
+                    ? node().get("health")
+                    : JsonNodeFactory.instance.arrayNode().add(node().get(NodeClient.path("health", proxy)));
             show(health, () -> print(ViewReader.list(TargetRow.json(health), TargetRow.class)));
         } else if (check) {
-            check(node, proxy, target(target).toString());
+            check(proxy, target(target).toString());
         } else {
-            oneTarget(node, proxy, target(target).toString());
+            oneTarget(proxy, target(target).toString());
         }
     }
 
-    private void oneTarget(NodeClient node, String proxy, String target) {
+    private void oneTarget(String proxy, String target) {
         String path = NodeClient.path("health", proxy, target);
         JsonNode response = force == null
-                ? node.get(NodeClient.path("health", proxy))
-                : node.send("PUT", path, Map.of("status", force)).json();
+                ? node().get(NodeClient.path("health", proxy))
+                : node().send("PUT", path, Map.of("status", force)).json();
         JsonNode all = TargetRow.json(List.of(response));
         JsonNode rows = ViewReader.filter(
                 all, TargetHealthView.class, row -> row.targetId().equals(target));
@@ -110,12 +110,12 @@ final class HealthCommand extends NodeCommand {
         show(rows, () -> print(ViewReader.list(rows, TargetRow.class)));
     }
 
-    private void check(NodeClient node, String proxy, String target) {
+    private void check(String proxy, String target) {
         Map<String, Object> request = new HashMap<>(trial.given());
         request.putAll(Map.of("proxy", proxy, "target", target));
         JsonNode response = trial.given().isEmpty()
-                ? node.post(NodeClient.path("health", proxy, target, "check"))
-                : node.post("checks", request);
+                ? node().post(NodeClient.path("health", proxy, target, "check"))
+                : node().post("checks", request);
         CheckView result = ViewReader.read(response, CheckView.class);
         String failure = result.made() ? "failed" : "not made";
         String outcome = result.success() ? "passed" : failure;

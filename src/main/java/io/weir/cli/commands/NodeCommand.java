@@ -10,22 +10,23 @@ import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOptions;
 import io.weir.model.Endpoint;
 import io.weir.model.TargetName;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 
 abstract class NodeCommand extends PrintingCommand {
 
     @Mixin
-    private final NodeOptions node = new NodeOptions();
+    private final NodeOptions options = new NodeOptions();
 
-    @Override
-    final void run() {
-        validateOptions();
-        run(new NodeClient(NodeAddress.of(node, services(), this::note)));
+    private @Nullable NodeClient node;
+
+    /** Finds the node on first use, so that a command can report errors in its own options first. */
+    final NodeClient node() {
+        if (node == null) {
+            node = new NodeClient(NodeAddress.of(options, services(), this::note));
+        }
+        return node;
     }
-
-    void validateOptions() {}
-
-    abstract void run(NodeClient node);
 
     final void report(JsonNode response) {
         show(response, RevisionResultView.class, result -> {

@@ -6,7 +6,6 @@ import static io.weir.cli.CommandFailure.refuseIf;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.PersistenceRoutes.ClearedView;
 import io.weir.admin.routes.PersistenceRoutes.StoredClientsView;
-import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
 import io.weir.cli.render.Table;
 import io.weir.model.Plural;
@@ -37,23 +36,19 @@ final class PersistenceCommand extends NodeCommand {
     private boolean all;
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(
                 clear && all != (proxy == null && client == null && server == null),
                 "--clear needs --proxy, --client or --server, or else --all");
-    }
-
-    @Override
-    void run(NodeClient node) {
 
         QueryString query =
                 QueryString.of("proxy", proxy).with("client", client).with("server", server);
         String path = "persistence" + (clear && all ? "?all=true" : query.text());
         if (clear) {
-            JsonNode response = node.delete(path);
+            JsonNode response = node().delete(path);
             show(response, ClearedView.class, done -> out().println("cleared " + Plural.of(done.cleared(), "client")));
         } else {
-            show(node.get(path), StoredClientsView.class, this::print);
+            show(node().get(path), StoredClientsView.class, this::print);
         }
     }
 

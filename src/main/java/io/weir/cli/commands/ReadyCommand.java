@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import io.weir.admin.routes.StatusRoutes.ReadyView;
-import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 
 @Command(name = "ready", description = """
@@ -14,8 +13,8 @@ import picocli.CommandLine.Command;
 final class ReadyCommand extends NodeCommand {
 
     @Override
-    void run(NodeClient node) {
-        ReadyView view = node.ready();
+    void run() {
+        ReadyView view = node().ready();
         showLine(view, view.ready() ? "ready" : "not ready: " + view.why());
         markFailedIf(!view.ready());
     }

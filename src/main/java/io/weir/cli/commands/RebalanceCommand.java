@@ -49,14 +49,11 @@ final class RebalanceCommand extends NodeCommand {
     private volatile int resets;
 
     @Override
-    void validateOptions() {
+    void run() {
         CommandFailure.requireRange("--rate", rate, 1, Rebalances.MAX_RATE);
-    }
 
-    @Override
-    void run(NodeClient node) {
         String path = NodeClient.path("proxies", proxy, "rebalance");
-        JsonNode answer = node.get(path);
+        JsonNode answer = node().get(path);
         RebalanceView plan = ViewReader.read(answer, RebalanceView.class);
         if (dryRun || plan.planned() == 0) {
             show(answer, () -> printPlan(plan, out()));
@@ -70,7 +67,7 @@ final class RebalanceCommand extends NodeCommand {
         if (!yes && !isConfirmed("Reset up to " + connections + ", " + rate + " per second?", withoutTerminal)) {
             throw CommandFailure.failed("no connection was reset");
         }
-        if (!follow(node, path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
+        if (!follow(path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
             throw CommandFailure.failed(
                     "the connection to the node was lost, which ends the resets; if its process has died, start it"
                             + " to end the steering too; --dry-run shows what is left");
@@ -80,7 +77,7 @@ final class RebalanceCommand extends NodeCommand {
     /**
      * Prints the progress of a rebalance. After Ctrl-C, the node may reset a few more connections than were printed.
      */
-    private boolean follow(NodeClient node, String request) {
+    private boolean follow(String request) {
         Thread interrupted = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")
                     + "; the node's log has the final number");
@@ -88,7 +85,7 @@ final class RebalanceCommand extends NodeCommand {
         });
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
-            return node.stream(request, this::printEvent);
+            return node().stream(request, this::printEvent);
         } finally {
             try {
                 Runtime.getRuntime().removeShutdownHook(interrupted);

@@ -29,15 +29,15 @@ final class RevisionCommands {
     static final class Edit extends TextCommand {
 
         @Override
-        void run(NodeClient node) {
-            String text = marked(node.get("revisions/current", RevisionTextView.class), "");
+        void run() {
+            String text = marked(node().get("revisions/current", RevisionTextView.class), "");
             try {
                 Path file = Files.createTempFile("weir-", ".edn");
                 Files.writeString(file, text);
                 boolean isDone = false;
                 try {
                     edit(file);
-                    isDone = apply(node, file, "weir edit", false);
+                    isDone = apply(file, "weir edit", false);
                 } finally {
                     if (isDone) {
                         Files.delete(file);
@@ -80,8 +80,8 @@ final class RevisionCommands {
         private boolean restore;
 
         @Override
-        void run(NodeClient node) {
-            apply(node, file, file.toString(), restore);
+        void run() {
+            apply(file, file.toString(), restore);
         }
     }
 
@@ -92,8 +92,8 @@ final class RevisionCommands {
     static final class Confirm extends NodeCommand {
 
         @Override
-        void run(NodeClient node) {
-            report(node.post("revisions/confirm"));
+        void run() {
+            report(node().post("revisions/confirm"));
         }
     }
 
@@ -107,11 +107,11 @@ final class RevisionCommands {
         private @Nullable String revision;
 
         @Override
-        void run(NodeClient node) {
+        void run() {
             if (revision == null) {
-                show(node.get("revisions"), HistoryView.class, this::list);
+                show(node().get("revisions"), HistoryView.class, this::list);
             } else {
-                show(node.get(NodeClient.path("revisions", revision)), RevisionTextView.class, this::print);
+                show(node().get(NodeClient.path("revisions", revision)), RevisionTextView.class, this::print);
             }
         }
 
@@ -149,9 +149,9 @@ final class RevisionCommands {
         private boolean dryRun;
 
         @Override
-        void run(NodeClient node) {
+        void run() {
             QueryString query = QueryString.of("to", revision).with("dry-run", dryRun);
-            report(node.post("revisions/rollback" + query.text()));
+            report(node().post("revisions/rollback" + query.text()));
         }
     }
 }

@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
-import io.weir.cli.client.NodeClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,12 +25,9 @@ final class StandbyCommand extends NodeCommand {
     private boolean force;
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(off && force, "--force cannot be combined with --off");
-    }
 
-    @Override
-    void run(NodeClient node) {
-        showMessage(off ? node.delete("standby") : node.post(force ? "standby?force=true" : "standby"));
+        showMessage(off ? node().delete("standby") : node().post(force ? "standby?force=true" : "standby"));
     }
 }

@@ -44,35 +44,32 @@ final class TargetCommand extends NodeCommand {
     private boolean ifNeeded;
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
             requireTargets(target.replaceFirst(":any$", "")); // reject a malformed target even with --if-needed
         }
-    }
 
-    @Override
-    void run(NodeClient node) {
         String path =
                 NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
         switch (action) {
-            case "add" -> report(ifNeeded ? addIfNeeded(node, path) : node.post(path));
-            case "weight" -> report(node.put(path));
-            default -> report(ifNeeded ? removeIfNeeded(node, path) : node.delete(path));
+            case "add" -> report(ifNeeded ? addIfNeeded(path) : node().post(path));
+            case "weight" -> report(node().put(path));
+            default -> report(ifNeeded ? removeIfNeeded(path) : node().delete(path));
         }
     }
 
-    private JsonNode addIfNeeded(NodeClient node, String path) {
-        return node.send("POST", path)
+    private JsonNode addIfNeeded(String path) {
+        return node().send("POST", path)
                 .unless("duplicate-name")
-                .orElseGet(() -> weight == null ? unchanged(proxy + " already has " + target) : node.put(path));
+                .orElseGet(() -> weight == null ? unchanged(proxy + " already has " + target) : node().put(path));
     }
 
-    private JsonNode removeIfNeeded(NodeClient node, String path) {
-        return node.send("DELETE", path).unless("unknown-target").orElseGet(() -> {
-            requirePort(node);
+    private JsonNode removeIfNeeded(String path) {
+        return node().send("DELETE", path).unless("unknown-target").orElseGet(() -> {
+            requirePort();
             return unchanged("the :default-target of " + proxy + " has no " + target);
         });
     }
@@ -81,9 +78,9 @@ final class TargetCommand extends NodeCommand {
      * Throws if the user named an existing target but left out its port. Users may omit the port because "weir drain"
      * needs none.
      */
-    private void requirePort(NodeClient node) {
+    private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
-        Views.ProxyView view = node.get(NodeClient.path("proxies", proxy), Views.ProxyView.class);
+        Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);
         for (Views.TargetView present : view.targets()) {
             String id = present.targetId();
             if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {

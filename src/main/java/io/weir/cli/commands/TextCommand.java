@@ -11,7 +11,6 @@ import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
 import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
-import io.weir.cli.client.NodeClient;
 import io.weir.config.ConfigFile;
 import io.weir.config.StoredList;
 import java.nio.file.Path;
@@ -72,7 +71,7 @@ abstract class TextCommand extends NodeCommand {
      * @param isRestore whether to apply the file even if the cluster's configuration has changed since the file was
      *     downloaded
      */
-    final boolean apply(NodeClient node, Path file, String name, boolean isRestore) {
+    final boolean apply(Path file, String name, boolean isRestore) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
         refuseIf(
                 text.isBlank(),
@@ -84,10 +83,10 @@ abstract class TextCommand extends NodeCommand {
         }
         body.put("text", mark.replaceAll(""));
         Optional.ofNullable(confirm).ifPresent(seconds -> body.put("confirm-sec", seconds));
-        JsonNode trial = node.post("revisions?dry-run=true", body);
+        JsonNode trial = node().post("revisions?dry-run=true", body);
         RevisionResultView result = ViewReader.read(trial, RevisionResultView.class);
         boolean isNew = result.changed();
-        List<String> warnings = isRestore ? missingListWarnings(node, text, name) : List.of();
+        List<String> warnings = isRestore ? missingListWarnings(text, name) : List.of();
         warnings.forEach(warning -> note("warning: " + warning));
         if (dryRun || !isNew || !(isJson() && yes)) {
             report(withWarnings(trial, warnings));
@@ -104,7 +103,7 @@ abstract class TextCommand extends NodeCommand {
         if (!result.parent().isEmpty()) {
             body.put("parent", result.parent());
         }
-        show(withWarnings(node.post("revisions", body), warnings), Done.class, done -> out().println(done.message()));
+        show(withWarnings(node().post("revisions", body), warnings), Done.class, done -> out().println(done.message()));
         return true;
     }
 
@@ -112,11 +111,11 @@ abstract class TextCommand extends NodeCommand {
      * Returns a warning for each access list that is missing from a backup. Older versions did not back up lists, so
      * this is not an error.
      */
-    private static List<String> missingListWarnings(NodeClient node, String backup, String name) {
+    private List<String> missingListWarnings(String backup, String name) {
         List<Path> missing = Failures.ofConfig(() -> StoredList.missingIn(backup, name));
         List<String> loaded = missing.isEmpty()
                 ? List.of()
-                : node.get("config", AccessListsView.class).files();
+                : node().get("config", AccessListsView.class).files();
         return missing.stream()
                 .map(file -> name + " has no ';; weir-list' line with the contents of " + file + ", so "
                         + (loaded.contains(file.toString())

@@ -4,7 +4,6 @@ import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
-import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.TargetRow;
 import io.weir.cli.render.Terminal;
@@ -54,7 +53,7 @@ final class TopCommand extends NodeCommand {
     private TrafficCounters lastCounters = TrafficCounters.NONE;
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(
                 !(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS),
                 "--interval must be from 0.1 to 3600 seconds, not " + interval);
@@ -64,26 +63,23 @@ final class TopCommand extends NodeCommand {
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.usage(
                         "--sort must be new, active, bytes, packets or target, not '" + sort + "'"));
-    }
 
-    @Override
-    void run(NodeClient node) {
-        lastCounters = readCountersAndRole(node);
+        lastCounters = readCountersAndRole();
         try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {
-            Interrupts.Wait showPages = terminal == null ? () -> print(node) : () -> draw(node, terminal);
+            Interrupts.Wait showPages = terminal == null ? this::print : () -> draw(terminal);
             markFailedIf(!Interrupts.await(showPages));
         }
     }
 
-    private TrafficCounters readCountersAndRole(NodeClient node) {
-        Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
-        backup = NodeStatus.backupNote(node);
+    private TrafficCounters readCountersAndRole() {
+        Supplier<TrafficCounters> traffic = node().getAsync("traffic", TrafficCounters::parse);
+        backup = NodeStatus.backupNote(node());
         return traffic.get();
     }
 
-    private TopFrame nextFrame(NodeClient node) {
-        Supplier<List<TargetRow>> targets = node.getAsync("health", TargetRow::parse);
-        TrafficCounters now = readCountersAndRole(node);
+    private TopFrame nextFrame() {
+        Supplier<List<TargetRow>> targets = node().getAsync("health", TargetRow::parse);
+        TrafficCounters now = readCountersAndRole();
         TopFrame frame = TopFrame.between(targets.get(), lastCounters, now);
         lastCounters = now;
         return frame;
@@ -93,49 +89,48 @@ final class TopCommand extends NodeCommand {
         return Duration.ofNanos((long) (interval * 1e9));
     }
 
-    private void print(NodeClient node) throws InterruptedException {
+    private void print() throws InterruptedException {
         for (int page = 0; page < (pages == null ? 1 : pages) && !out().checkError(); page++) {
             Thread.sleep(interval());
-            TopFrame frame = nextFrame(node);
+            TopFrame frame = nextFrame();
             if (isJson()) {
                 out().println(CliJson.line(frame.sorted(order, reversed)));
             } else {
-                out().println(String.join("\n", frame.lines(head(node), order, reversed, UNLIMITED, UNLIMITED)) + "\n");
+                out().println(String.join("\n", frame.lines(head(), order, reversed, UNLIMITED, UNLIMITED)) + "\n");
             }
         }
     }
 
-    private String head(NodeClient node) {
+    private String head() {
         return backup.orElse(
-                "weir at " + node.address() + ", by " + TextFormat.word(order) + (reversed ? ", reversed" : ""));
+                "weir at " + node().address() + ", by " + TextFormat.word(order) + (reversed ? ", reversed" : ""));
     }
 
-    private void draw(NodeClient node, Terminal terminal) throws InterruptedException {
+    private void draw(Terminal terminal) throws InterruptedException {
         TopFrame frame =
-                TopFrame.between(node.getAsync("health", TargetRow::parse).get(), lastCounters, lastCounters);
+                TopFrame.between(node().getAsync("health", TargetRow::parse).get(), lastCounters, lastCounters);
         String error = "";
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {
                 try {
-                    frame = nextFrame(node);
+                    frame = nextFrame();
                     error = "";
                 } catch (CommandFailure failed) { // not fatal, because the node may be restarting
                     error = String.valueOf(failed.getMessage());
                 }
             }
-            if (!showUntilNext(node, frame, error, terminal)) {
+            if (!showUntilNext(frame, error, terminal)) {
                 return;
             }
         }
     }
 
     /** Returns false if the user quits. */
-    private boolean showUntilNext(NodeClient node, TopFrame frame, String error, Terminal terminal)
-            throws InterruptedException {
+    private boolean showUntilNext(TopFrame frame, String error, Terminal terminal) throws InterruptedException {
         long next = System.nanoTime() + interval().toNanos();
         while (true) {
             Terminal.Size size = terminal.size();
-            String head = error.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : error;
+            String head = error.isEmpty() ? head() + "; n a b p t sort, r reverses, q quits" : error;
             terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
             long left = next - System.nanoTime();
             Integer key = left <= 0 ? null : terminal.key(Duration.ofNanos(left));

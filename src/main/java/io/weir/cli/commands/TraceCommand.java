@@ -11,7 +11,6 @@ import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
-import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.QueryString;
 import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.PcapFile;
@@ -67,17 +66,14 @@ final class TraceCommand extends NodeCommand {
     private Optional<PcapFile> file = Optional.empty();
 
     @Override
-    void validateOptions() {
+    void run() {
         refuseIf(maxPackets < 1, "-n must be at least 1, not " + maxPackets);
-    }
 
-    @Override
-    void run(NodeClient node) {
-        NodeStatus.backupNote(node).ifPresent(this::note);
+        NodeStatus.backupNote(node()).ifPresent(this::note);
         QueryString query =
                 QueryString.of("client", client).with("proxy", proxy).with("target", target);
         try {
-            if (!node.stream("trace" + query.text(), this::handle)) {
+            if (!node().stream("trace" + query.text(), this::handle)) {
                 throw CommandFailure.unreachable(
                         "the node has ended the trace: it is stopping, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
             }

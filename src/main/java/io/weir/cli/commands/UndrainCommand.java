@@ -24,14 +24,11 @@ final class UndrainCommand extends NodeCommand {
     private boolean ifNeeded;
 
     @Override
-    void validateOptions() {
+    void run() {
         requireTargets(target);
-    }
 
-    @Override
-    void run(NodeClient node) {
         QueryString query = QueryString.of("proxy", proxy);
-        NodeClient.Response response = node.send("DELETE", NodeClient.path("drains", target) + query.text());
+        NodeClient.Response response = node().send("DELETE", NodeClient.path("drains", target) + query.text());
         JsonNode done = ifNeeded
                 ? response.unless("not-now").orElseGet(() -> unchanged(target + " is not drained"))
                 : response.json();
