@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Command;
 
 @Command(name = "demo", description = "Run a one-minute demo in network namespaces")
-final class DemoCommand extends Subcommand {
+final class DemoCommand extends CliCommand {
 
     @Override
     public Integer call() {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 
         If other nodes share the VIPs, run 'weir standby' first, so that the connections continue there. While this \
         host holds or announces a VIP, the command refuses with exit code 1.""")
-final class DetachCommand extends Subcommand {
+final class DetachCommand extends CliCommand {
 
     @Option(
             names = "--pin-path",

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 
         Exit codes: 0 the behavior is the same, or the differences are harmless; 1 something would break, but the \
         rest is printed; 2 the file is unreadable, or invalid for its own program.""")
-final class ImportCommand extends Subcommand {
+final class ImportCommand extends CliCommand {
 
     @Parameters(paramLabel = "FILE", description = "The other load balancer's main configuration file")
     private Path file = Path.of("");

@@ -12,7 +12,7 @@ import java.util.StringJoiner;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-abstract class PrintingCommand extends Subcommand {
+abstract class PrintingCommand extends CliCommand {
 
     @Option(names = "--json", description = "Print JSON")
     private boolean json;

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 @Command(name = "run", description = "Run the load balancer (the default command)")
-final class RunCommand extends Subcommand {
+final class RunCommand extends CliCommand {
 
     private static final int START_TIMEOUT_SECONDS = 10;
 

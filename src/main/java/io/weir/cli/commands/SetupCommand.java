@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
           weir setup --mode dsr --vip 192.0.2.80 --target 10.0.0.1 --bgp 10.0.0.254 --peer 10.0.0.252
           weir setup --from /etc/keepalived/keepalived.conf --peer 10.0.0.252
           weir setup --undo""")
-final class SetupCommand extends Subcommand {
+final class SetupCommand extends CliCommand {
 
     @Option(names = "--vip", paramLabel = "ADDRESS", description = "The address that clients use; repeatable")
     private List<String> vips = new ArrayList<>();
@@ -295,7 +295,6 @@ final class SetupCommand extends Subcommand {
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
-        first.parent = parent;
         first.spec = spec;
         first.clients = clients;
         first.sources.addAll(routedSources);

@@ -47,7 +47,7 @@ final class StatusCommand extends PrintingCommand {
             return () -> out().println(CliJson.write(json));
         }
         NodeStatus status = NodeStatus.of(node);
-        return () -> status.print(out(), common.verbose);
+        return () -> status.print(out(), verbose);
     }
 
     private Runnable fromPins(Path pinPath) {
@@ -87,7 +87,7 @@ final class StatusCommand extends PrintingCommand {
         new Table("OTHER PACKETS", "VERDICT", "PACKETS")
                 .rows(status.verdicts(), row -> List.of(row.reason(), row.verdict(), row.packets()))
                 .printSection(out);
-        if (common.verbose) {
+        if (verbose) {
             new Table("INTERFACE", "ATTACHED")
                     .rows(status.interfaces(), row -> List.of(row.name(), row.mode()))
                     .printSection(out);

@@ -3,12 +3,9 @@ package io.weir.cli.commands;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.node.Version;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code weir} without a command does the same as {@code weir run}. */
 @Command(
@@ -28,7 +25,7 @@ import picocli.CommandLine.Spec;
             "Exit codes: 0 done; 1 failed; 2 bad usage or configuration; 3 no data path or node found; 4 missing "
                     + "privileges or kernel features."
         })
-final class WeirCommand implements Callable<Integer> {
+final class WeirCommand extends CliCommand {
 
     private static final String INTRODUCTION = """
             weir: nothing to run: no -c FILE or -i IFACE was given, and there is no config.edn here
@@ -49,14 +46,8 @@ final class WeirCommand implements Callable<Integer> {
     @Mixin
     private final RunOptions options = new RunOptions();
 
-    @Mixin
-    private final Subcommand.CommonOptions common = new Subcommand.CommonOptions();
-
     @Option(names = "--version", versionHelp = true, description = "Show the version")
     private boolean version;
-
-    @Spec
-    private CommandSpec spec;
 
     WeirCommand(CommandServices services) {
         this.services = services;
@@ -65,8 +56,8 @@ final class WeirCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         if (!options.hasConfiguration()) {
-            spec.commandLine().getErr().print(INTRODUCTION);
-            spec.commandLine().getErr().flush();
+            err().print(INTRODUCTION);
+            err().flush();
             return ExitCode.USAGE;
         }
         return RunCommand.run(services, options);

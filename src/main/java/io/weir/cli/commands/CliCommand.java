@@ -4,39 +4,28 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-abstract class Subcommand implements Callable<Integer> {
-
-    @ParentCommand
-    WeirCommand parent;
+abstract class CliCommand implements Callable<Integer> {
 
     @Spec
     CommandSpec spec;
 
-    @Mixin
-    final CommonOptions common = new CommonOptions();
+    @Option(
+            names = {"-v", "--verbose"},
+            description = "Show more detail, including stack traces")
+    boolean verbose;
 
-    static final class CommonOptions {
-
-        @Option(
-                names = {"-v", "--verbose"},
-                description = "Show more detail, including stack traces")
-        boolean verbose;
-
-        @Option(
-                names = {"-h", "--help"},
-                usageHelp = true,
-                description = "Show this help")
-        private boolean help;
-    }
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help")
+    private boolean help;
 
     final CommandServices services() {
-        return parent.services;
+        return ((WeirCommand) spec.root().userObject()).services;
     }
 
     final PrintWriter out() {
