@@ -1,13 +1,13 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.CommandFailure;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.model.Interrupts;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.RuntimeFile;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.io.UncheckedIOException;
+import java.io.PrintWriter;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import java.util.function.IntFunction;
 
 /**
  * Runs the steps of the demo. A step is printed with a check mark only after its result was verified. The first check
- * that fails ends the demo with a {@link DemoFailure}. The demo always removes everything that it created.
+ * that fails ends the demo with a {@link CommandFailure}. The demo always removes everything that it created.
  */
 public final class Demo implements AutoCloseable {
 
@@ -45,20 +45,23 @@ public final class Demo implements AutoCloseable {
               ─────┴───────────────┴─────────────────────┴─────────────┴─────────────┴─────
             """;
 
-    private final PrintStream out;
+    private final PrintWriter out;
     private final CountDownLatch removed = new CountDownLatch(1);
     private final long start = System.nanoTime();
-    private final LockFile.Held lock = acquire(LOCK);
     private final Path config;
 
-    /** Fails if another demo is running. */
-    public Demo(PrintStream out) {
+    private Demo(PrintWriter out) throws IOException {
         this.out = out;
-        try {
-            config = Files.createTempFile("weir-demo", ".edn");
+        this.config = Files.createTempFile("weir-demo", ".edn");
+    }
+
+    /** Fails if another demo is running. */
+    public static void run(PrintWriter out) {
+        try (LockFile.Held _ = acquire(LOCK);
+                Demo demo = new Demo(out)) {
+            demo.play();
         } catch (IOException e) {
-            release();
-            throw new DemoFailure("cannot write a temporary file: " + e.getMessage(), e);
+            throw CommandFailure.failed("cannot write a temporary file: " + e.getMessage(), e);
         }
     }
 
@@ -67,21 +70,13 @@ public final class Demo implements AutoCloseable {
         try {
             return file.tryLock(0).orElseThrow(OverlappingFileLockException::new);
         } catch (OverlappingFileLockException held) { // another process or this process holds the lock
-            throw new DemoFailure("another demo is running: wait until it ends");
+            throw CommandFailure.failed("another demo is running: wait until it ends");
         } catch (IOException e) {
-            throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
+            throw CommandFailure.failed("cannot lock out other demos: " + e.getMessage(), e);
         }
     }
 
-    private void release() {
-        try {
-            lock.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    public void play() {
+    private void play() throws IOException {
         Thread mainThread = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(mainThread)));
         out.println(INTRODUCTION);
@@ -95,7 +90,7 @@ public final class Demo implements AutoCloseable {
         out.println("All checks passed in " + seconds + " s; everything is removed.");
     }
 
-    private void setUp() {
+    private void setUp() throws IOException {
         removeNetwork(); // a killed demo may have left its network behind
         DemoNetwork.build();
         List<DemoProcess> servers = new ArrayList<>();
@@ -108,11 +103,7 @@ public final class Demo implements AutoCloseable {
         printPassed("three servers that answer HTTP and UDP, and know nothing of a load balancer");
         String web = proxy("web", DemoNetwork.VIP_V4, DemoNetwork::serverV4);
         String web6 = proxy("web6", DemoNetwork.VIP_V6, DemoNetwork::serverV6);
-        try {
-            Files.writeString(config, "{:proxies [%s %s] :settings {:pin-path \"%s\"}}".formatted(web, web6, PINS));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        Files.writeString(config, "{:proxies [%s %s] :settings {:pin-path \"%s\"}}".formatted(web, web6, PINS));
     }
 
     private static String proxy(String name, String vip, IntFunction<String> server) {
@@ -177,7 +168,7 @@ public final class Demo implements AutoCloseable {
 
     private void stopWeir(DemoProcess weir) {
         out.println();
-        weir.close();
+        weir.stop();
         checkAnswers("stopped by SIGTERM, the data path keeps forwarding");
         detach();
         expect(!Files.exists(PINS), "weir detach left " + PINS);
@@ -215,7 +206,7 @@ public final class Demo implements AutoCloseable {
 
     private static void expect(boolean condition, String message) {
         if (!condition) {
-            throw new DemoFailure(message);
+            throw CommandFailure.failed(message);
         }
     }
 
@@ -238,15 +229,12 @@ public final class Demo implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         Thread.interrupted(); // clear the interrupt flag, so that the cleanup commands can run
         try {
             removeNetwork();
             Files.deleteIfExists(config);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } finally {
-            release();
             removed.countDown();
         }
     }
@@ -277,7 +265,7 @@ public final class Demo implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            throw new DemoFailure("cannot remove " + PINS + ": " + e.getMessage(), e);
+            throw CommandFailure.failed("cannot remove " + PINS + ": " + e.getMessage(), e);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.CommandFailure;
 import io.weir.cli.ProcessOutput;
 import java.io.IOException;
 import java.util.List;
@@ -91,11 +92,12 @@ final class DemoNetwork {
         try {
             ProcessOutput output = ProcessOutput.of(new ProcessBuilder(command).redirectErrorStream(true));
             if (!output.succeeded()) {
-                throw new DemoFailure("'" + line + "' failed: " + output.text().replace('\n', ' '));
+                throw CommandFailure.failed(
+                        "'" + line + "' failed: " + output.text().replace('\n', ' '));
             }
             return output.text();
         } catch (IOException e) {
-            throw new DemoFailure("cannot run '" + line + "': install the packages iproute2 and util-linux", e);
+            throw CommandFailure.failed("cannot run '" + line + "': install the packages iproute2 and util-linux", e);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.CommandFailure;
 import io.weir.model.Interrupts;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -9,16 +10,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** A child process of the demo, which runs a weir command in a network namespace. */
-final class DemoProcess implements AutoCloseable {
+final class DemoProcess {
 
-    private static final String END = "\u0000end";
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 120;
 
@@ -26,9 +26,8 @@ final class DemoProcess implements AutoCloseable {
 
     private final String commandLine;
     private final Process process;
-    private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-    private final List<String> output = new ArrayList<>();
-    private boolean hasEnded;
+    private final Thread reader;
+    private final List<String> output = new CopyOnWriteArrayList<>();
 
     DemoProcess(String namespace, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + namespace));
@@ -37,10 +36,10 @@ final class DemoProcess implements AutoCloseable {
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (IOException e) {
-            throw new DemoFailure("cannot start nsenter: install the package util-linux", e);
+            throw CommandFailure.failed("cannot start nsenter: install the package util-linux", e);
         }
         commandLine = String.join(" ", arguments);
-        Thread.ofVirtual().start(this::read);
+        reader = Thread.ofVirtual().start(this::read);
     }
 
     /** This process's command line up to the main class, so that a child gets the same JVM, options and class path. */
@@ -52,34 +51,25 @@ final class DemoProcess implements AutoCloseable {
             command.set(0, ProcessHandle.current().info().command().orElse(command.getFirst()));
             return command;
         } catch (IOException e) {
-            throw new DemoFailure("cannot read /proc/self/cmdline", e);
+            throw CommandFailure.failed("cannot read /proc/self/cmdline", e);
         }
     }
 
     String await(Predicate<String> wanted) {
-        int seen = output.size();
-        awaitCondition(() -> output.size() > seen && wanted.test(output.getLast()));
-        return output.getLast();
+        awaitCondition(() -> output.stream().anyMatch(wanted));
+        return output.stream().filter(wanted).findFirst().orElseThrow();
     }
 
     void awaitCondition(BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-        while (!condition.getAsBoolean()) {
+        // Read hasEnded before the condition, because the last output of the process may still fulfil it.
+        for (boolean hasEnded = false; !condition.getAsBoolean(); hasEnded = !reader.isAlive()) {
             if (hasEnded || System.nanoTime() - deadline > 0) {
                 throw failure(hasEnded ? "ended" : "timed out");
             }
-            if (!Interrupts.await(this::pollOutput)) {
-                throw new DemoFailure("interrupted");
+            if (!Interrupts.await(() -> reader.join(POLL_MS))) {
+                throw CommandFailure.failed("interrupted");
             }
-        }
-    }
-
-    private void pollOutput() throws InterruptedException {
-        String line = lines.poll(POLL_MS, TimeUnit.MILLISECONDS);
-        if (END.equals(line)) {
-            hasEnded = true;
-        } else if (line != null) {
-            output.add(line);
         }
     }
 
@@ -89,7 +79,7 @@ final class DemoProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        awaitCondition(() -> hasEnded);
+        awaitCondition(() -> !reader.isAlive());
         if (process.exitValue() != 0) {
             throw failure("failed");
         }
@@ -104,26 +94,24 @@ final class DemoProcess implements AutoCloseable {
         return process.pid();
     }
 
-    @Override
-    public void close() {
+    void stop() {
         process.destroy();
         Interrupts.await(() -> process.waitFor(5, TimeUnit.SECONDS));
         kill();
     }
 
-    private DemoFailure failure(String outcome) {
-        String last = String.join(" | ", output.subList(Math.max(0, output.size() - 3), output.size()));
-        return new DemoFailure(
+    private CommandFailure failure(String outcome) {
+        String last = output.stream().skip(Math.max(0, output.size() - 3)).collect(Collectors.joining(" | "));
+        return CommandFailure.failed(
                 "'weir " + commandLine + "' " + outcome + (output.isEmpty() ? "" : "; last output: " + last));
     }
 
     private void read() {
-        try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-            output.lines().forEach(lines::add);
+        try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
+            in.lines().forEach(output::add);
         } catch (IOException | UncheckedIOException closed) {
-            // The process was killed. The lines that were already read stay in the queue.
+            // The process was killed. The lines that were already read are kept.
         }
         process.onExit().join();
-        lines.add(END);
     }
 }

@@ -95,14 +95,11 @@ public final class DemoServer implements Callable<Integer> {
 
     private static void download(OutputStream out, long bytes, long bytesPerSecond) throws IOException {
         out.write(head(bytes));
-        Payload payload = new Payload();
-        byte[] chunk = new byte[Payload.CHUNK_BYTES];
         long start = System.nanoTime();
-        for (long sent = 0; sent < bytes; sent += chunk.length) {
+        for (long sent = 0; sent < bytes; sent += Payload.CHUNK_BYTES) {
             Duration due = Duration.ofNanos(sent * 1_000_000_000L / bytesPerSecond);
             Interrupts.await(() -> Thread.sleep(due.minusNanos(System.nanoTime() - start))); // no wait if overdue
-            payload.next(chunk);
-            out.write(chunk);
+            out.write(Payload.chunkAt(sent));
         }
     }
 

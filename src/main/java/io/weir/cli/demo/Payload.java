@@ -8,22 +8,19 @@ final class Payload {
 
     static final int CHUNK_BYTES = 64 * 1024;
 
-    private static final long SEED = 0x57656972;
+    private Payload() {}
 
-    private final SplittableRandom random = new SplittableRandom(SEED);
-
-    void next(byte[] chunk) {
-        random.nextBytes(chunk);
+    static byte[] chunkAt(long offset) {
+        byte[] chunk = new byte[CHUNK_BYTES];
+        new SplittableRandom(offset).nextBytes(chunk);
+        return chunk;
     }
 
     /** Returns the expected checksum of a download of this size. The size is rounded up to whole chunks. */
     static long checksum(long bytes) {
         CRC32C checksum = new CRC32C();
-        Payload payload = new Payload();
-        byte[] chunk = new byte[CHUNK_BYTES];
         for (long sent = 0; sent < bytes; sent += CHUNK_BYTES) {
-            payload.next(chunk);
-            checksum.update(chunk);
+            checksum.update(chunkAt(sent));
         }
         return checksum.getValue();
     }

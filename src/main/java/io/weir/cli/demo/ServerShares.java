@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.cli.CommandFailure;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,7 +27,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         for (String line : lines) {
             String[] words = line.split(" ");
             if (words.length != 2 || !weights.containsKey(words[0]) || !words[1].matches("[0-9]{1,9}")) {
-                throw new DemoFailure("the client printed '" + line + "' instead of a server's name and count");
+                throw CommandFailure.failed("the client printed '" + line + "' instead of a server's name and count");
             }
             counts.merge(words[0], Integer.parseInt(words[1]), Integer::sum);
         }

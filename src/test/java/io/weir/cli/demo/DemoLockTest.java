@@ -2,6 +2,7 @@ package io.weir.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.cli.CommandFailure;
 import io.weir.linux.files.LockFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ class DemoLockTest {
         Demo.acquire(file).close();
         try (LockFile.Held _ = Demo.acquire(file)) {
             assertThatThrownBy(() -> Demo.acquire(file))
-                    .isInstanceOf(DemoFailure.class)
+                    .isInstanceOf(CommandFailure.class)
                     .hasMessage("another demo is running: wait until it ends");
         }
     }

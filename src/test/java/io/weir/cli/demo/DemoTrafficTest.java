@@ -56,11 +56,8 @@ class DemoTrafficTest {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answering = answer(server, out -> {
                 out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                Payload payload = new Payload();
-                byte[] chunk = new byte[Payload.CHUNK_BYTES];
                 for (int i = 0; i < CHUNKS; i++) {
-                    payload.next(chunk);
-                    out.write(change.apply(chunk));
+                    out.write(change.apply(Payload.chunkAt((long) i * Payload.CHUNK_BYTES)));
                 }
             });
             try {

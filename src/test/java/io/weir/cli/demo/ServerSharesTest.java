@@ -3,6 +3,7 @@ package io.weir.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.cli.CommandFailure;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class ServerSharesTest {
     @Test
     void the_demo_fails_if_its_results_contain_an_unknown_server() {
         assertThatThrownBy(() -> ServerShares.parse(List.of("refused 10"), WEIGHTS))
-                .isInstanceOf(DemoFailure.class)
+                .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("refused 10");
     }
 }
