@@ -10,9 +10,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.views.ViewJson;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
@@ -56,9 +56,7 @@ public final class CliJson {
     }
 
     public static JsonNode read(byte[] text) throws IOException {
-        try (JsonParser parser = parser(text)) {
-            return parser.nextToken() == null ? MissingNode.getInstance() : tree(parser);
-        }
+        return read(new ByteArrayInputStream(text), CliJson::tree);
     }
 
     static JsonParser parser(byte[] text) throws IOException {

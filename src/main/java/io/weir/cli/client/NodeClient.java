@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -109,7 +109,7 @@ public final class NodeClient {
     }
 
     public Response send(String method, String path, @Nullable Map<String, ?> body) {
-        return watched(!method.equals("GET"), () -> receive(open(method, API + path, body), _ -> {}));
+        return join(start(!method.equals("GET"), () -> receive(open(method, API + path, body), _ -> {})));
     }
 
     public Pending getAsync(String path) {
@@ -118,7 +118,7 @@ public final class NodeClient {
 
     /** Sends a GET, and parses the response on another thread as it arrives. The supplier waits for the result. */
     public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
-        CompletableFuture<T> result = inBackground(() -> {
+        CompletableFuture<T> result = start(false, () -> {
             HttpURLConnection http = open("GET", API + path, null);
             try {
                 return CliJson.read(body(http), parsing);
@@ -140,16 +140,31 @@ public final class NodeClient {
         return http.getInputStream();
     }
 
-    private <T> CompletableFuture<T> inBackground(Callable<T> request) {
-        return CompletableFuture.supplyAsync(
-                () -> watched(false, request), Thread.ofPlatform().daemon()::start);
+    /** Runs a request on another thread. The result fails if the node is frozen. */
+    private <T> CompletableFuture<T> start(boolean isChange, Callable<T> request) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Thread.ofPlatform().daemon().start(() -> {
+            try {
+                result.complete(request.call());
+            } catch (Throwable failed) {
+                result.completeExceptionally(failed);
+            }
+        });
+        frozenNodes.watch(result, this::probeTimesOut, () -> frozen(isChange));
+        return result;
     }
 
-    private static <T> T join(CompletableFuture<T> request) {
+    private <T> T join(CompletableFuture<T> request) {
         try {
-            return request.join();
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof CommandFailure failure ? failure : failed;
+            return request.get();
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof IOException cause) {
+                throw address.unreachable(address.reason(cause), cause);
+            }
+            throw failed.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw CommandFailure.failed("interrupted before the node responded", interrupted);
         }
     }
 
@@ -158,7 +173,7 @@ public final class NodeClient {
         private final CompletableFuture<Response> response;
 
         private Pending(String path) {
-            this.response = inBackground(() -> receive(open("GET", path, null), prefix::complete));
+            this.response = start(false, () -> receive(open("GET", path, null), prefix::complete));
             response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
@@ -216,14 +231,10 @@ public final class NodeClient {
                 return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
             }
             try {
-                JsonNode json = CliJson.read(body);
-                if (json.isContainerNode()) {
-                    return json;
-                }
+                return CliJson.read(body);
             } catch (IOException notJson) {
-                // Fall through to the error below.
+                throw withoutJson(status);
             }
-            throw withoutJson(status);
         }
 
         private ErrorView error() {
@@ -241,7 +252,7 @@ public final class NodeClient {
      * @return true if the reader stopped; false if the stream ended
      */
     public boolean stream(String path, Predicate<JsonNode> reader) {
-        return watched(false, () -> readEvents(path, reader));
+        return join(start(false, () -> readEvents(path, reader)));
     }
 
     private boolean readEvents(String path, Predicate<JsonNode> reader) throws IOException {
@@ -265,7 +276,7 @@ public final class NodeClient {
 
     /** This request needs no API key. */
     public ReadyView ready() {
-        Response response = watched(false, () -> receive(open("GET", "/ready", null), _ -> {}));
+        Response response = new Pending("/ready").await();
         if (response.status != 200) {
             ErrorView error = response.error();
             if (!error.code().equals("not-ready")) {
@@ -278,14 +289,6 @@ public final class NodeClient {
             throw notWeir("its response does not report readiness");
         }
         return ready;
-    }
-
-    private <T> T watched(boolean isChange, Callable<T> request) {
-        try {
-            return frozenNodes.await(request, this::probeTimesOut, () -> frozen(isChange));
-        } catch (IOException failed) {
-            throw address.unreachable(address.reason(failed), failed);
-        }
     }
 
     private boolean probeTimesOut(Duration timeout) {
