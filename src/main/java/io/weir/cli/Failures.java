@@ -14,10 +14,6 @@ public final class Failures {
 
     private Failures() {}
 
-    public static <T> T of(Supplier<T> work) {
-        return ofConfig(() -> ofKernel(work));
-    }
-
     public static <T> T ofConfig(Supplier<T> work) {
         try {
             return work.get();
@@ -26,9 +22,9 @@ public final class Failures {
         }
     }
 
-    public static <T> T ofKernel(Supplier<T> work) {
+    public static <T> T of(Supplier<T> work) {
         try {
-            return work.get();
+            return ofConfig(work);
         } catch (DataplaneException e) {
             throw new CommandFailure(exitCode(e.errno()), String.valueOf(e.getMessage()), e);
         } catch (KernelException e) {
@@ -38,7 +34,7 @@ public final class Failures {
         } catch (IllegalStateException e) {
             throw CommandFailure.failed(String.valueOf(e.getMessage()), e);
         } catch (LinkageError e) {
-            ofKernel(LibbpfLibrary::load); // if libbpf cannot be loaded, this call throws a clearer error
+            of(LibbpfLibrary::load); // if libbpf cannot be loaded, this call throws a clearer error
             throw e;
         }
     }

@@ -35,7 +35,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public List<Change> reload() {
-        ReloadRecord.Entry entry = Failures.ofKernel(this::sendReloadSignal).orElseThrow(this::noNodeRuns);
+        ReloadRecord.Entry entry = Failures.of(this::sendReloadSignal).orElseThrow(this::noNodeRuns);
         ReloadCounts.Result result = entry.result().orElseThrow();
         if (!result.isGood()) {
             throw new CommandFailure(
@@ -68,7 +68,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public List<String> detach(boolean force) {
-        return Failures.ofKernel(() -> {
+        return Failures.of(() -> {
             // Check for VIPs first, because acquiring the lock fails with advice to stop the running node. The user
             // must move the VIPs away before stopping it.
             if (!force && PinLock.holder(pinPath).isPresent()) {
@@ -117,7 +117,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
     }
 
     private <T> T read(Function<PinnedDataplane, T> view) {
-        return Failures.ofKernel(() -> {
+        return Failures.of(() -> {
             try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
                     .orElseThrow(() -> CommandFailure.unreachable(DataPathLocations.absence(pinPath)))) {
                 return view.apply(pinned);

@@ -170,8 +170,7 @@ public final class LocalServices implements CommandServices {
             throw CommandFailure.usage(
                     "--join: " + invalid.getMessage() + "; write it as 'weir cluster invite' prints it", invalid);
         }
-        return Failures.ofKernel(
-                () -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
+        return Failures.of(() -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
     private static Configuration withHostNameWarnings(Configuration read) {
