@@ -2,6 +2,7 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
+import io.weir.cli.ExitCode;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,6 +24,22 @@ abstract class CliCommand implements Callable<Integer> {
             usageHelp = true,
             description = "Show this help")
     private boolean help;
+
+    int exitCode = ExitCode.DONE;
+
+    @Override
+    public final Integer call() throws InterruptedException {
+        run();
+        return exitCode;
+    }
+
+    abstract void run() throws InterruptedException;
+
+    final void markFailedIf(boolean isNegative) {
+        if (isNegative) {
+            exitCode = ExitCode.FAILED;
+        }
+    }
 
     final CommandServices services() {
         return ((WeirCommand) spec.root().userObject()).services;

@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.demo.Demo;
 import picocli.CommandLine.Command;
 
@@ -9,11 +8,10 @@ import picocli.CommandLine.Command;
 final class DemoCommand extends CliCommand {
 
     @Override
-    public Integer call() {
+    void run() {
         Privileges.require("demo", Privileges.Capability.CAP_SYS_ADMIN);
         try {
             Demo.run(out());
-            return ExitCode.DONE;
         } catch (CommandFailure e) {
             throw CommandFailure.failed("demo: " + e.getMessage(), e);
         }

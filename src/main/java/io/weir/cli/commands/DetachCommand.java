@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeAddress;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
@@ -38,14 +37,13 @@ final class DetachCommand extends CliCommand {
     private boolean force;
 
     @Override
-    public Integer call() {
+    void run() {
         Path path = path();
         List<String> removed = services().pinned(path).detach(force);
         if (removed.isEmpty()) {
             out().println("nothing is attached under " + path);
         }
         removed.forEach(out()::println);
-        return ExitCode.DONE;
     }
 
     private Path path() {

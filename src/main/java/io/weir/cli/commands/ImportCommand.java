@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ControlCharacters;
-import io.weir.cli.ExitCode;
 import io.weir.cli.setup.Switchover;
 import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Import;
@@ -43,7 +42,7 @@ final class ImportCommand extends CliCommand {
     private boolean vrrp;
 
     @Override
-    public Integer call() {
+    void run() {
         Import imported =
                 Switchover.read(services(), file, Optional.ofNullable(from).map(ImportCommand::dialect));
         Optional<String> keepalived = imported.keepalived();
@@ -58,7 +57,7 @@ final class ImportCommand extends CliCommand {
             err().print(ControlCharacters.replaceInLines(keepalived.get()));
         }
         err().flush();
-        return imported.breaks() ? ExitCode.FAILED : ExitCode.DONE;
+        markFailedIf(imported.breaks());
     }
 
     private static Dialect dialect(String name) {

@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.CliJson;
-import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.model.Change;
 import java.util.List;
@@ -16,22 +15,6 @@ abstract class PrintingCommand extends CliCommand {
 
     @Option(names = "--json", description = "Print JSON")
     private boolean json;
-
-    private int exitCode = ExitCode.DONE;
-
-    @Override
-    public final Integer call() {
-        run();
-        return exitCode;
-    }
-
-    abstract void run();
-
-    final void markFailedIf(boolean isNegative) {
-        if (isNegative) {
-            exitCode = ExitCode.FAILED;
-        }
-    }
 
     final boolean isJson() {
         return json;

@@ -1,7 +1,6 @@
 package io.weir.cli.commands;
 
 import io.weir.cli.CommandServices;
-import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
@@ -34,12 +33,12 @@ final class RunCommand extends CliCommand {
     private final FileArgument file = new FileArgument();
 
     @Override
-    public Integer call() throws InterruptedException {
+    void run() throws InterruptedException {
         options.config(file);
-        return run(services(), options);
+        run(services(), options);
     }
 
-    static int run(CommandServices services, RunOptions options) throws InterruptedException {
+    static void run(CommandServices services, RunOptions options) throws InterruptedException {
         RunRequest request = options.request(services);
         Desired desired = request.desired();
         Privileges.require("run");
@@ -63,7 +62,7 @@ final class RunCommand extends CliCommand {
         }
         node.awaitReady();
         if (stopping.get()) {
-            return ExitCode.DONE; // the shutdown hook ends the process
+            return; // the shutdown hook ends the process
         }
         node.attachments().forEach(log::info);
         Desired served = node.configuration().orElse(desired);
@@ -73,7 +72,6 @@ final class RunCommand extends CliCommand {
         request.warnings().forEach(log::warn);
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();
-        return ExitCode.DONE;
     }
 
     /**

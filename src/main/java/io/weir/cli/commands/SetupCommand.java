@@ -3,7 +3,6 @@ package io.weir.cli.commands;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.doctor.Doctor;
 import io.weir.cli.setup.SetupFiles;
 import io.weir.cli.setup.SetupQuestions;
@@ -142,7 +141,7 @@ final class SetupCommand extends CliCommand {
     private boolean yes;
 
     @Override
-    public Integer call() {
+    void run() {
         if (undo) {
             undo();
         } else if (join != null || token.isGiven()) {
@@ -152,7 +151,6 @@ final class SetupCommand extends CliCommand {
         } else {
             setUpFromScratch();
         }
-        return ExitCode.DONE;
     }
 
     private void setUpFromScratch() {

@@ -54,12 +54,13 @@ final class WeirCommand extends CliCommand {
     }
 
     @Override
-    public Integer call() throws InterruptedException {
+    void run() throws InterruptedException {
         if (!options.hasConfiguration()) {
             err().print(INTRODUCTION);
             err().flush();
-            return ExitCode.USAGE;
+            exitCode = ExitCode.USAGE;
+            return;
         }
-        return RunCommand.run(services, options);
+        RunCommand.run(services, options);
     }
 }
