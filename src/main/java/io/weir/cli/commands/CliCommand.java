@@ -3,8 +3,11 @@ package io.weir.cli.commands;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
+import io.weir.cli.render.TextFormat;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -55,6 +58,13 @@ abstract class CliCommand implements Callable<Integer> {
 
     final void note(String line) {
         err().println("weir: " + line);
+    }
+
+    static <E extends Enum<E>> E choice(String option, String text, E[] choices) {
+        List<String> words = Stream.of(choices).map(TextFormat::word).toList();
+        String allowed = String.join(", ", words.subList(0, words.size() - 1)) + " or " + words.getLast();
+        CommandFailure.refuseIf(!words.contains(text), option + " must be " + allowed + ", not '" + text + "'");
+        return choices[words.indexOf(text)];
     }
 
     final boolean isConfirmed(String question, String withoutTerminal) {

@@ -2,14 +2,11 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.client.QueryString;
-import io.weir.cli.render.TextFormat;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
 import io.weir.model.TargetName;
-import java.util.Arrays;
-import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -79,19 +76,11 @@ final class ConnectionOptions {
         return new Filter(
                 parsed("--target", target, TargetName::address),
                 parsed("--client", client, Cidr::parse),
-                parsed("--protocol", protocol, text -> constant(Protocol.values(), text)),
-                parsed("--state", state, text -> constant(Flow.State.values(), text)));
+                protocol == null ? null : CliCommand.choice("--protocol", protocol, Protocol.values()),
+                state == null ? null : CliCommand.choice("--state", state, Flow.State.values()));
     }
 
     private static <T> @Nullable T parsed(String option, @Nullable String text, Function<String, T> parser) {
         return text == null ? null : CommandFailure.parsing(option, () -> parser.apply(text));
-    }
-
-    private static <E extends Enum<E>> E constant(E[] all, String text) {
-        List<String> words = Arrays.stream(all).map(TextFormat::word).toList();
-        if (!words.contains(text)) {
-            throw new IllegalArgumentException("write " + String.join(" or ", words) + ", not '" + text + "'");
-        }
-        return all[words.indexOf(text)];
     }
 }

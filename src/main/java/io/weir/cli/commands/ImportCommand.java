@@ -7,9 +7,9 @@ import io.weir.cli.setup.Switchover;
 import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Import;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,8 +43,9 @@ final class ImportCommand extends CliCommand {
 
     @Override
     void run() {
-        Import imported =
-                Switchover.read(services(), file, Optional.ofNullable(from).map(ImportCommand::dialect));
+        Optional<Dialect> dialect = Optional.ofNullable(from)
+                .map(name -> choice("--from", name.toLowerCase(Locale.ROOT), Dialect.values()));
+        Import imported = Switchover.read(services(), file, dialect);
         Optional<String> keepalived = imported.keepalived();
         if (vrrp && keepalived.isEmpty()) {
             throw CommandFailure.usage("--vrrp: " + file + " has no vrrp_instance; leave the option out");
@@ -58,13 +59,5 @@ final class ImportCommand extends CliCommand {
         }
         err().flush();
         markFailedIf(imported.breaks());
-    }
-
-    private static Dialect dialect(String name) {
-        return Stream.of(Dialect.values())
-                .filter(dialect -> dialect.program().equalsIgnoreCase(name))
-                .findFirst()
-                .orElseThrow(() ->
-                        CommandFailure.usage("--from: '" + name + "' is unknown; write keepalived, haproxy or nginx"));
     }
 }

@@ -166,7 +166,7 @@ final class SetupCommand extends CliCommand {
         var fixed = new SetupQuestions.FixedOptions(
                 name(),
                 unicast,
-                mode(),
+                choice("--mode", mode.replaceFirst("^:", ""), Mode.values()),
                 BgpOptions.addresses(sources),
                 bgp.peering(peers.stream().skip(1).toList(), sources),
                 cloud.cloud());
@@ -311,15 +311,6 @@ final class SetupCommand extends CliCommand {
                 Map.entry(Part.PEER, peers.stream().limit(1).toList()),
                 Map.entry(Part.GATEWAYS, gateways),
                 Map.entry(Part.INTERFACE, Stream.ofNullable(clients).toList()));
-    }
-
-    private Mode mode() {
-        return switch (mode.replaceFirst("^:", "")) {
-            case "nat" -> Mode.NAT;
-            case "full-nat" -> Mode.FULL_NAT;
-            case "dsr" -> Mode.DSR;
-            default -> throw CommandFailure.usage("--mode: '" + mode + "' is not a mode; write nat, full-nat or dsr");
-        };
     }
 
     private String name() {

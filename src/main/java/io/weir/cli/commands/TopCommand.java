@@ -13,7 +13,6 @@ import io.weir.cli.render.TopRow;
 import io.weir.cli.render.TrafficCounters;
 import io.weir.model.Interrupts;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -58,11 +57,7 @@ final class TopCommand extends NodeCommand {
                 !(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS),
                 "--interval must be from 0.1 to 3600 seconds, not " + interval);
         refuseIf(pages != null && pages < 1, "-n must be at least 1, not " + pages);
-        order = Arrays.stream(TopRow.Order.values())
-                .filter(one -> TextFormat.word(one).equals(sort))
-                .findFirst()
-                .orElseThrow(() -> CommandFailure.usage(
-                        "--sort must be new, active, bytes, packets or target, not '" + sort + "'"));
+        order = choice("--sort", sort, TopRow.Order.values());
 
         lastCounters = readCountersAndRole();
         try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {

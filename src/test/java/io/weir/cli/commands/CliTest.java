@@ -52,7 +52,7 @@ class CliTest {
                 "connections --limit 0     | weir: --limit must be at least 1, not 0",
                 "connections --yes         | weir: --yes requires --delete",
                 "connections --all         | weir: --all requires --delete",
-                "connections --state open  | weir: --state: write established or closing, not 'open'",
+                "connections --state open  | weir: --state must be established or closing, not 'open'",
                 "connections --target a    | weir: --target: 'a' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80",
                 "top --sort size           | weir: --sort must be new, active, bytes, packets or target, not 'size'",
                 "top --interval 0          | weir: --interval must be from 0.1 to 3600 seconds, not 0.0",
