@@ -149,19 +149,20 @@ public final class ViewReader {
         return view.cast(recordReader(view).parse(parser));
     }
 
-    public static <T extends Record> List<T> parseList(JsonParser parser, Class<T> view, Predicate<T> wanted)
-            throws IOException {
-        if (!parser.isExpectedStartArrayToken()) {
-            throw new JsonParseException(parser, "expected an array");
-        }
-        List<T> found = new ArrayList<>();
-        while (parser.nextToken() != JsonToken.END_ARRAY) {
-            T element = parse(parser, view);
-            if (wanted.test(element)) {
-                found.add(element);
+    public static <T extends Record> CliJson.Parsing<List<T>> listOf(Class<T> view, Predicate<T> wanted) {
+        return parser -> {
+            if (!parser.isExpectedStartArrayToken()) {
+                throw new JsonParseException(parser, "expected an array");
             }
-        }
-        return found;
+            List<T> found = new ArrayList<>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                T element = parse(parser, view);
+                if (wanted.test(element)) {
+                    found.add(element);
+                }
+            }
+            return found;
+        };
     }
 
     public static <T extends Record> List<T> list(JsonNode array, Class<T> view) {

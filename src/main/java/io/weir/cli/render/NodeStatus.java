@@ -1,6 +1,5 @@
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -20,7 +19,6 @@ import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.engine.DrainStatus;
 import io.weir.model.Outage;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -31,14 +29,11 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
 
     public static NodeStatus of(NodeClient node) {
         Supplier<PoolsView> summary = PoolSummary.request(node);
-        Supplier<List<DrainView>> drains = node.getAsync("drains", NodeStatus::uncancelledDrains);
+        Supplier<List<DrainView>> drains = node.getAsync(
+                "drains", ViewReader.listOf(DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED));
         Supplier<ClusterView> peers = node.getAsync("cluster/status", ClusterView.class);
         StatusView status = node.get("status", StatusView.class);
         return new NodeStatus(node.address().toString(), status, summary.get(), drains.get(), peers.get());
-    }
-
-    private static List<DrainView> uncancelledDrains(JsonParser parser) throws IOException {
-        return ViewReader.parseList(parser, DrainView.class, drain -> drain.status() != DrainStatus.State.CANCELLED);
     }
 
     public static Optional<String> backupNote(NodeClient node) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.render;
 
-import com.fasterxml.jackson.core.JsonParser;
 import io.weir.admin.routes.PoolRoutes.PoolsView;
 import io.weir.admin.views.PoolViews.PoolTargetView;
 import io.weir.admin.views.PoolViews.PoolView;
@@ -12,7 +11,6 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.engine.CircuitStatus;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -40,7 +38,8 @@ final class PoolSummary {
     private static PoolsView ofOlderNode(NodeClient node) {
         Supplier<List<TargetRow>> health = node.getAsync("health", TargetRow::parse);
         Supplier<TrafficCounters> traffic = node.getAsync("traffic", TrafficCounters::parse);
-        Supplier<List<CircuitView>> circuits = node.getAsync("circuits", PoolSummary::unclosedCircuits);
+        Supplier<List<CircuitView>> circuits = node.getAsync(
+                "circuits", ViewReader.listOf(CircuitView.class, row -> row.state() != CircuitStatus.State.CLOSED));
         List<PoolView> pools = new ArrayList<>();
         for (List<TargetRow> rows : TargetRow.byPool(health.get()).values()) {
             TargetHealthView first = rows.getFirst().health();
@@ -63,10 +62,5 @@ final class PoolSummary {
                 target.effectiveWeight(),
                 traffic.of(row.key()).map(counters -> counters.volume().active()),
                 target.reason());
-    }
-
-    private static List<CircuitView> unclosedCircuits(JsonParser parser) throws IOException {
-        return ViewReader.parseList(
-                parser, CircuitView.class, circuit -> circuit.state() != CircuitStatus.State.CLOSED);
     }
 }

@@ -87,7 +87,7 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     /** Parses the response of {@code GET health}. This is far cheaper than {@link #json} for many targets. */
     public static List<TargetRow> parse(JsonParser health) throws IOException {
         List<TargetRow> rows = new ArrayList<>();
-        for (ProxyHealth proxy : ViewReader.parseList(health, ProxyHealth.class, _ -> true)) {
+        for (ProxyHealth proxy : ViewReader.listOf(ProxyHealth.class, _ -> true).parse(health)) {
             proxy.targets().forEach(target -> rows.add(new TargetRow(proxy.proxyName(), target)));
         }
         return rows;
