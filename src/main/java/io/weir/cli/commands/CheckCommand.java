@@ -4,7 +4,6 @@ import io.weir.cli.CommandFailure;
 import io.weir.cli.Configuration;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.client.NodeOrPins;
-import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
 import java.nio.file.Path;
 import java.util.ArrayList;

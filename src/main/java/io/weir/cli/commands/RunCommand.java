@@ -2,7 +2,6 @@ package io.weir.cli.commands;
 
 import io.weir.cli.CommandServices;
 import io.weir.cli.client.FileArgument;
-import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Settings;

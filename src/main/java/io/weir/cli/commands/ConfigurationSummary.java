@@ -1,27 +1,25 @@
-package io.weir.cli.render;
+package io.weir.cli.commands;
 
+import io.weir.linux.KernelFile;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Describes where a configuration listens, and warns of listeners that may capture unintended traffic. */
-public final class ConfigurationSummary {
+final class ConfigurationSummary {
 
-    private static final List<Path> FORWARDING =
-            List.of(Path.of("/proc/sys/net/ipv4/ip_forward"), Path.of("/proc/sys/net/ipv6/conf/all/forwarding"));
+    private static final List<String> FORWARDING =
+            List.of("/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv6/conf/all/forwarding");
 
     private ConfigurationSummary() {}
 
     /** The listeners, as in {@code web on eth0 192.0.2.80:80, dns on eth0 *:53}. */
-    public static String describe(Desired desired) {
+    static String describe(Desired desired) {
         if (desired.proxies().isEmpty()) {
             return "no proxy, so nothing is forwarded";
         }
@@ -41,8 +39,9 @@ public final class ConfigurationSummary {
                 };
     }
 
-    public static List<String> warnings(Desired desired) {
-        boolean forwards = FORWARDING.stream().anyMatch(ConfigurationSummary::isOn);
+    static List<String> warnings(Desired desired) {
+        // A file is missing if the kernel does not support its address family.
+        boolean forwards = FORWARDING.stream().map(KernelFile::text).anyMatch(value -> !value.matches("0?"));
         return desired.proxies().stream()
                 .filter(proxy -> forwards && isWildcard(proxy.listen()))
                 .map(ConfigurationSummary::warning)
@@ -64,13 +63,5 @@ public final class ConfigurationSummary {
         return listen.address().isEmpty()
                 ? "*"
                 : listen.addresses().stream().map(IpAddress::beforePort).collect(Collectors.joining("+"));
-    }
-
-    private static boolean isOn(Path sysctl) {
-        try {
-            return !Files.readString(sysctl).strip().equals("0");
-        } catch (IOException absent) {
-            return false; // the kernel does not support this address family
-        }
     }
 }
