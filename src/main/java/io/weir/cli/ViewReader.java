@@ -80,9 +80,7 @@ public final class ViewReader {
             }
         }
 
-        /**
-         * Constructs the record from {@code values}. Any value that is still null is first read from the JSON object.
-         */
+        /** Constructs the record, after reading each value that is still null from the JSON object. */
         private Object create(Object[] values, JsonNode object) {
             for (int i = 0; i < values.length; i++) {
                 if (values[i] == null) {

@@ -74,9 +74,7 @@ final class RebalanceCommand extends NodeCommand {
         }
     }
 
-    /**
-     * Prints the progress of a rebalance. After Ctrl-C, the node may reset a few more connections than were printed.
-     */
+    /** Prints the progress. After Ctrl-C, the node may reset a few more connections than were printed. */
     private boolean follow(String request) {
         Thread interrupted = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")

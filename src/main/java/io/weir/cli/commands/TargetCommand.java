@@ -74,10 +74,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /**
-     * Throws if the user named an existing target but left out its port. Users may omit the port because "weir drain"
-     * needs none.
-     */
+    /** Throws if the user named an existing target without its port, a form that "weir drain" accepts. */
     private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

@@ -63,10 +63,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /**
-     * Reports a problem if the kernel could not resolve the backend's MAC address. Call this after sending a packet to
-     * the backend.
-     */
+    /** Reports a problem if the kernel could not resolve the MAC address. Send a packet to the backend first. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

@@ -64,10 +64,7 @@ public final class HostRequirements {
         return desired.proxies().stream().flatMap(proxy -> proxy.listen().interfaces().stream());
     }
 
-    /**
-     * Checks that the {@code :address-hook} program is executable. Otherwise the error may go unnoticed until a
-     * failover.
-     */
+    /** Reports an {@code :address-hook} that is not executable, which might go unnoticed until a failover. */
     static List<Finding> addressHook(Settings settings) {
         return settings.addressHook().map(settings.commands()::get).stream()
                 .map(words -> Path.of(words.getFirst()))

@@ -30,10 +30,7 @@ import java.util.Set;
  */
 final class SourceAddressChecks {
 
-    /**
-     * The maximum number of attempts to bind a test socket. An attempt fails if the kernel picks a port on which Weir
-     * listens.
-     */
+    /** The maximum number of attempts to bind a test socket to a port on which Weir does not listen. */
     private static final int PORT_ATTEMPTS = 32;
 
     private final Desired desired;

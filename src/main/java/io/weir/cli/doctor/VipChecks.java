@@ -41,9 +41,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /**
-     * The number of polls for an ARP reply. The total wait is long enough for the kernel to resend its request once.
-     */
+    /** The number of polls for an ARP reply: enough for the kernel to resend its request once. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);

@@ -112,9 +112,7 @@ public final class LocalServices implements CommandServices {
         }
     }
 
-    /**
-     * Loads the configuration for {@code weir doctor}. A capacity error is returned in the result instead of thrown.
-     */
+    /** Like {@link #check}, but returns a capacity error in the result instead of throwing it. */
     Configuration loadForDoctor(Path file) {
         Configuration read = Failures.ofConfig(() -> nextStart(file));
         return TrialPlan.shortage(read.desired()).map(read::withShortage).orElseGet(() -> withHostNameWarnings(read));
