@@ -136,8 +136,7 @@ public final class ConfigFile {
             // Report a better error if the file is JSON or lacks a quote. Such files can parse as EDN, and then fail in
             // misleading ways.
             throw SyntaxHints.otherFormat(text)
-                    .or(() -> Lines.lineOfMultiLineString(document)
-                            .map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
+                    .or(() -> SyntaxHints.missingQuotes(document).findFirst())
                     .map(error -> ConfigException.of(fileName, error))
                     .orElse(invalid);
         }

@@ -75,9 +75,5 @@ public sealed interface Edn {
     }
 
     /** Valid EDN that no configuration uses: sets, lists, tagged literals, symbols, characters, and numbers beyond 64 bits. */
-    record Foreign(String description, int line, boolean isMultiLineString) implements Edn {
-        public Foreign(String description, int line) {
-            this(description, line, false);
-        }
-    }
+    record Foreign(String description, int line) implements Edn {}
 }

@@ -145,7 +145,7 @@ public final class EdnReader {
 
     private Edn atom(Object token, int line, int depth) {
         return switch (token) {
-            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line, true);
+            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line);
             case String value -> new Edn.Text(value, line);
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Maps the path of a configuration value, such as {@code proxies[0].name}, to its line number in the file. */
 public record Lines(Edn document) {
@@ -70,21 +69,5 @@ public record Lines(Edn document) {
         return value instanceof Edn.Vector vector && index < vector.items().size()
                 ? Optional.of(vector.items().get(index))
                 : Optional.empty();
-    }
-
-    public static Optional<Integer> lineOfMultiLineString(Edn document) {
-        return switch (document) {
-            case Edn.Foreign foreign when foreign.isMultiLineString() -> Optional.of(foreign.line());
-            case Edn.Vector vector -> lineOfMultiLineString(vector.items().stream());
-            case Edn.Table table ->
-                lineOfMultiLineString(table.entries().stream().flatMap(entry -> Stream.of(entry.key(), entry.value())));
-            default -> Optional.empty();
-        };
-    }
-
-    private static Optional<Integer> lineOfMultiLineString(Stream<Edn> values) {
-        return values.map(Lines::lineOfMultiLineString)
-                .flatMap(Optional::stream)
-                .findFirst();
     }
 }

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Explains common mistakes in EDN syntax: what is wrong, and what to write instead. */
 public final class SyntaxHints {
@@ -128,6 +129,19 @@ public final class SyntaxHints {
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns an error for each string in the value that spans lines, in file order. */
+    public static Stream<ConfigFinding> missingQuotes(Edn value) {
+        return switch (value) {
+            case Edn.Foreign(String description, int line)
+            when description.equals(OPEN_STRING) -> Stream.of(new ConfigFinding("", line, QUOTE));
+            case Edn.Vector vector -> vector.items().stream().flatMap(SyntaxHints::missingQuotes);
+            case Edn.Table table ->
+                table.entries().stream()
+                        .flatMap(entry -> Stream.concat(missingQuotes(entry.key()), missingQuotes(entry.value())));
+            default -> Stream.empty();
+        };
     }
 
     private static int lineAt(String text, int index) {

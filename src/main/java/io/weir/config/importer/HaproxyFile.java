@@ -161,15 +161,10 @@ final class HaproxyFile {
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
-    /** Parses a section once. The section is cached before parsing, because a "listen" section may refer to itself. */
+    /** Parses a section on its first use. */
     HaproxySection section(Directive section) {
-        HaproxySection known = read.get(section);
-        if (known == null) {
-            known = new HaproxySection(draft, section, this);
-            read.put(section, known);
-            known.read(effective.getOrDefault(section, List.of()));
-        }
-        return known;
+        return read.computeIfAbsent(
+                section, _ -> new HaproxySection(draft, section, effective.getOrDefault(section, List.of()), this));
     }
 
     Directive declared(Directive naming, String name) {

@@ -51,15 +51,12 @@ final class HaproxySection {
     private boolean isHttp;
     private boolean isDisabled;
 
-    HaproxySection(Draft draft, Directive section, HaproxyFile file) {
+    HaproxySection(Draft draft, Directive section, List<Directive> directives, HaproxyFile file) {
         this.draft = draft;
         this.section = section;
         this.file = file;
         this.rules = new HaproxyRules(draft, file);
         this.pool = new HaproxyPool(draft, section);
-    }
-
-    void read(List<Directive> directives) {
         Directive.select(directives, "mode")
                 .forEach(mode -> isHttp = mode.wordOr(1, "").equals("http"));
         if (section.words.size() > 2 && section.word(2).contains(":")) {

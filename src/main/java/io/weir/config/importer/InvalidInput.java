@@ -6,10 +6,7 @@ final class InvalidInput extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
-    final transient Line line;
-
     InvalidInput(Line line, String cause) {
-        super(cause, null, false, false);
-        this.line = line;
+        super(line + ": " + cause, null, false, false);
     }
 }

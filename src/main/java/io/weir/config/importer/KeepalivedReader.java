@@ -63,8 +63,7 @@ public final class KeepalivedReader {
         try {
             reader.read(file, reader.draft.files.lines(file), 0);
         } catch (IOException | InvalidInput | Unsupported failure) {
-            String where = failure instanceof InvalidInput invalid ? invalid.line + ": " : "";
-            throw new UncheckedIOException("cannot read " + where + failure.getMessage(), new IOException(failure));
+            throw new UncheckedIOException("cannot read " + failure.getMessage(), new IOException(failure));
         }
         return new Unexpanded(
                 reader.top, reader.text.stream().map(line -> words(line, true)).toList());

@@ -62,7 +62,7 @@ final class Remarks {
     }
 
     void refused(InvalidInput refusal) {
-        refusals.add(refusal.line + ": " + refusal.getMessage());
+        refusals.add(String.valueOf(refusal.getMessage()));
     }
 
     List<Remark> all() {

@@ -6,10 +6,8 @@ import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 
 /**
  * Reads a proxy's optional settings. Default values are omitted on output, so that older Weir versions can still read
@@ -17,7 +15,7 @@ import java.util.function.UnaryOperator;
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;
-    private final List<UnaryOperator<Proxy>> read = new ArrayList<>();
+    private Function<Proxy, Proxy> withOptions = Function.identity();
 
     OptionKeys(Keys<Proxy> keys) {
         this.keys = keys;
@@ -62,10 +60,7 @@ final class OptionKeys {
                     keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
         }
 
-        /**
-         * Reads an option that has no default. The argument {@code otherwise} is help text on the effect of omitting
-         * it.
-         */
+        /** Reads an option without a default. {@code otherwise} tells the manual's reader what applies without it. */
         <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
             return keys.skipIfMissing(name)
                     ? Optional.empty()
@@ -75,16 +70,12 @@ final class OptionKeys {
 
     <T> T set(ProxyOption<T> option, T value) {
         if (!value.equals(option.defaultValue())) {
-            read.add(proxy -> proxy.with(option, value));
+            withOptions = withOptions.andThen(proxy -> proxy.with(option, value));
         }
         return value;
     }
 
     Proxy applied(Proxy plain) {
-        Proxy proxy = plain;
-        for (UnaryOperator<Proxy> option : read) {
-            proxy = option.apply(proxy);
-        }
-        return proxy;
+        return withOptions.apply(plain);
     }
 }
