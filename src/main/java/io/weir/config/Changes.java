@@ -131,11 +131,8 @@ public final class Changes {
 
     static Set<String> allKeys(Map<?, ?> first, Map<?, ?> second) {
         Set<String> keys = new LinkedHashSet<>();
-        for (Map<?, ?> map : List.of(first, second)) {
-            for (Object key : map.keySet()) {
-                keys.add(String.valueOf(key));
-            }
-        }
+        first.keySet().forEach(key -> keys.add(String.valueOf(key)));
+        second.keySet().forEach(key -> keys.add(String.valueOf(key)));
         return keys;
     }
 

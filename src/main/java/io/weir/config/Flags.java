@@ -26,8 +26,9 @@ public final class Flags {
         ConfigFindings findings = new ConfigFindings(Lines.NONE);
         if (interfaces.isEmpty()) {
             findings.add("--interface", 0, "is missing; name the interface to listen on, such as --interface eth0");
+        } else {
+            ListenKeys.INTERFACES.read(new Value(ConfigParts.edn(interfaces), "--interface", findings));
         }
-        ListenKeys.INTERFACES.read(new Value(ConfigParts.edn(interfaces), "--interface", findings));
         Kind.PORT.read(new Value(ConfigParts.edn(port), "--port", findings));
         Optional<Endpoint> endpoint = Kind.parsed(Endpoint::parse, "a target is address:port, [address]:port for IPv6")
                 .unicast(Endpoint::address, "a target is one host")

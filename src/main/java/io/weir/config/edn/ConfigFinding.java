@@ -14,13 +14,7 @@ public record ConfigFinding(String path, int line, String message, Type type) {
     }
 
     public String render(String fileName) {
-        StringBuilder text = new StringBuilder(fileName);
-        if (line > 0) {
-            text.append(':').append(line);
-        }
-        if (!path.isEmpty()) {
-            text.append(text.isEmpty() ? "" : ": ").append(path);
-        }
-        return text.append(text.isEmpty() ? "" : ": ").append(message).toString();
+        String place = line > 0 ? fileName + ":" + line : fileName;
+        return (place.isEmpty() ? "" : place + ": ") + (path.isEmpty() ? "" : path + ": ") + message;
     }
 }

@@ -168,7 +168,7 @@ final class Draft {
         return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
     }
 
-    Map<String, String> timing(Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
+    void addTiming(Map<String, String> check, Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {
         long interval = Math.clamp(intervalMs, HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
         long timeout = Math.clamp(timeoutMs, HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
         if (interval != intervalMs || timeout != timeoutMs) {
@@ -181,12 +181,10 @@ final class Draft {
                     "health check thresholds are limited to 10; lengthen :interval-ms to tolerate longer failures");
         }
         settings.putIfAbsent("recovery-step-sec", "0");
-        Map<String, String> timing = new LinkedHashMap<>();
-        timing.put("interval-ms", String.valueOf(interval));
-        timing.put("timeout-ms", String.valueOf(timeout));
-        timing.put("healthy-threshold", String.valueOf(Math.clamp(rise, 1, HealthCheck.MAX_THRESHOLD)));
-        timing.put("unhealthy-threshold", String.valueOf(Math.clamp(fall, 1, HealthCheck.MAX_THRESHOLD)));
-        return timing;
+        check.put("interval-ms", String.valueOf(interval));
+        check.put("timeout-ms", String.valueOf(timeout));
+        check.put("healthy-threshold", String.valueOf(Math.clamp(rise, 1, HealthCheck.MAX_THRESHOLD)));
+        check.put("unhealthy-threshold", String.valueOf(Math.clamp(fall, 1, HealthCheck.MAX_THRESHOLD)));
     }
 
     /** Weir's slow start consists of three equal steps, so each step gets a third of the time. */

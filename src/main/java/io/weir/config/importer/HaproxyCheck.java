@@ -87,7 +87,7 @@ final class HaproxyCheck {
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
         int rise = line.number(options.getOrDefault("rise", "2"));
         int fall = line.number(options.getOrDefault("fall", "3"));
-        keys.putAll(draft.timing(line, interval, timeout(keys, interval, timeouts), rise, fall));
+        draft.addTiming(keys, line, interval, timeout(keys, interval, timeouts), rise, fall);
         return keys;
     }
 

@@ -114,8 +114,9 @@ final class InputFiles {
         }
     }
 
-    /** Expands a glob as a shell does. A name without wildcards is returned unchanged. */
-    static List<Path> matching(Path pattern, Directive naming) {
+    /** Expands the glob of an include as a shell does, relative to a file. A name without wildcards need not exist. */
+    static List<Path> matching(Path file, Directive naming) {
+        Path pattern = resolveSibling(file, naming.word(1), naming);
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));
         for (Path part : pattern) {
             String name = part.toString();

@@ -88,7 +88,7 @@ final class KeepalivedCheck {
         Optional.ofNullable(lines.get("connect_ip"))
                 .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
                 .ifPresent(ip -> ip.breaks(Remarks.OWN_ADDRESS));
-        keys.putAll(timing(checker, lines));
+        timing(checker, lines, keys);
         return keys;
     }
 
@@ -180,7 +180,7 @@ final class KeepalivedCheck {
                 .collect(Collectors.joining()));
     }
 
-    private Map<String, String> timing(Directive checker, Map<String, Directive> lines) {
+    private void timing(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
         boolean isScript = checker.is("MISC_CHECK");
         double interval = value(lines, "delay_loop", 60);
         double timeout = isScript ? value(lines, "misc_timeout", interval) : value(lines, "connect_timeout", 5);
@@ -192,6 +192,6 @@ final class KeepalivedCheck {
                     "Weir repeats a failed check after the usual interval, so it detects a failed server later; shorten :interval-ms if that matters");
         }
         Directive origin = lines.getOrDefault("connect_timeout", checker);
-        return draft.timing(origin, Math.round(interval * 1000), Math.round(timeout * 1000), 1, retries + 1);
+        draft.addTiming(keys, origin, Math.round(interval * 1000), Math.round(timeout * 1000), 1, retries + 1);
     }
 }

@@ -24,15 +24,8 @@ final class KeepalivedPool {
      * Common keywords, for detecting typos. An unknown keyword that is one edit away from one of these is reported as a
      * typo. Other unknown keywords may come from a fork of keepalived, so they are reported as unsupported.
      */
-    private static final List<String> COMMON_KEYWORDS = List.of(
-            "weight",
-            "nat_mask",
-            "delay_loop",
-            "lb_algo",
-            "lb_kind",
-            "protocol",
-            "persistence_timeout",
-            "inhibit_on_failure");
+    private static final Set<String> COMMON_KEYWORDS = Patterns.keywords(
+            "weight nat_mask delay_loop lb_algo lb_kind protocol persistence_timeout inhibit_on_failure");
 
     private final Draft draft;
     private final Directive virtual;

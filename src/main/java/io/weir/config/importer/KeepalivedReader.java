@@ -108,8 +108,7 @@ public final class KeepalivedReader {
         int at = text.size() - 1;
         Map<Path, List<String>> files = new LinkedHashMap<>();
         Runnable readFiles = () -> {
-            InputFiles.matching(InputFiles.resolveSibling(include.line.file(), include.word(1), include), include)
-                    .stream()
+            InputFiles.matching(include.line.file(), include).stream()
                     .filter(file -> macros.isPresent() || Files.isRegularFile(file))
                     .forEach(file -> files.put(file, draft.files.named(file)));
             if (files.isEmpty()) {

@@ -23,7 +23,7 @@ record NginxReader(Draft draft, Path main) {
     }
 
     private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
-        List<Path> files = InputFiles.matching(InputFiles.resolveSibling(main, include.word(1), include), include);
+        List<Path> files = InputFiles.matching(main, include);
         if (files.isEmpty() && owner.filter(block -> block.is("server|geo|map")).isPresent()) {
             include.breaks(
                     "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");

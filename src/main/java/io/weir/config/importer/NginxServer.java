@@ -108,8 +108,7 @@ final class NginxServer {
     }
 
     private boolean isOn(String keyword, boolean fallback) {
-        Directive directive = values.get(keyword);
-        return directive == null ? fallback : directive.word(1).equalsIgnoreCase("on");
+        return value(keyword).map(line -> line.word(1).equalsIgnoreCase("on")).orElse(fallback);
     }
 
     private Optional<Directive> value(String keyword) {

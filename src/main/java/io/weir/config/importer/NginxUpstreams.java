@@ -198,7 +198,9 @@ final class NginxUpstreams {
         if (hasBackups && pool.servers.getFirst().check.isEmpty()) {
             pool.origin.differs(
                     "a backup serves only after the other servers have failed their checks, so Weir checks them every second");
-            setCheck(pool, Map.of("type", use.isUdp() ? ":udp" : ":tcp"), draft.timing(pool.origin, 1000, 1000, 1, 1));
+            Map<String, String> keys = new LinkedHashMap<>(Map.of("type", use.isUdp() ? ":udp" : ":tcp"));
+            draft.addTiming(keys, pool.origin, 1000, 1000, 1, 1);
+            pool.servers.forEach(server -> server.check = keys);
         }
     }
 
@@ -219,12 +221,7 @@ final class NginxUpstreams {
         long timeout = isPlus ? Math.min(interval, 5000) : check.number(given.getOrDefault("timeout", "1000"));
         int rise = check.number(isPlus ? given.getOrDefault("passes", "1") : given.getOrDefault("rise", "2"));
         int fall = check.number(isPlus ? given.getOrDefault("fails", "1") : given.getOrDefault("fall", "5"));
-        setCheck(pool, keys, draft.timing(check, interval, timeout, rise, fall));
-    }
-
-    private static void setCheck(Pool pool, Map<String, String> keys, Map<String, String> timing) {
-        Map<String, String> check = new LinkedHashMap<>(keys);
-        check.putAll(timing);
-        pool.servers.forEach(server -> server.check = check);
+        draft.addTiming(keys, check, interval, timeout, rise, fall);
+        pool.servers.forEach(server -> server.check = keys);
     }
 }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Models the nginx variables that select an upstream. Each becomes a function from a connection to its value. */
 final class NginxVariables {
@@ -54,11 +55,7 @@ final class NginxVariables {
         if (parts.isEmpty()) {
             return _ -> rest;
         }
-        return connection -> {
-            StringBuilder value = new StringBuilder();
-            parts.forEach(part -> value.append(part.apply(connection)));
-            return value.append(rest).toString();
-        };
+        return connection -> parts.stream().map(part -> part.apply(connection)).collect(Collectors.joining()) + rest;
     }
 
     private Function<Connection, String> variable(Directive origin, String name) {

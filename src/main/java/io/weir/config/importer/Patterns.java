@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,8 +21,10 @@ final class Patterns {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).matches();
     }
 
+    /** Splits a text into words, and keeps their order. */
     static Set<String> keywords(String text) {
-        return Set.copyOf(List.of(text.strip().split("\\s+")));
+        return Collections.unmodifiableSet(
+                new LinkedHashSet<>(List.of(text.strip().split("\\s+"))));
     }
 
     static String without(String text, String regex) {

@@ -23,14 +23,8 @@ import java.util.stream.Stream;
 /** Formats one proxy compactly: defaults are omitted, and values that all targets share are written once. */
 final class ProxyText {
 
-    private static final List<String> ORDER = List.of(
-            "mode",
-            "encapsulation",
-            "gue-port",
-            "source-addresses",
-            "proxy-protocol",
-            "algorithm",
-            "session-persistence");
+    private static final Set<String> ORDER = Patterns.keywords(
+            "mode encapsulation gue-port source-addresses proxy-protocol algorithm session-persistence");
     /**
      * All server pools of a proxy must agree on these options, because the options affect the traffic that servers
      * receive.

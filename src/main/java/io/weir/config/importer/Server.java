@@ -5,12 +5,9 @@ import io.weir.model.Destination;
 import io.weir.model.IpAddress;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /** A backend server from the imported file, which becomes a Weir target. */
 final class Server {
-
-    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}");
 
     final Directive origin;
     String name = "";
@@ -39,7 +36,7 @@ final class Server {
     void setHost(String text) {
         if (text.contains(":") || isNumeric(text)) {
             host = origin.address(text).toString();
-        } else if (HOST.matcher(text).matches()) {
+        } else if (Patterns.matches(text, "[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}")) {
             host = text.equalsIgnoreCase("localhost") ? "127.0.0.1" : text.toLowerCase(Locale.ROOT);
         } else {
             throw origin.refusal("'" + text + "' is neither an address nor a host name");

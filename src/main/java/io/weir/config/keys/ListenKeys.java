@@ -18,27 +18,22 @@ public final class ListenKeys {
 
     static final String ALLOWED = "write a map such as {:address \"192.0.2.80\" :port 80}";
 
-    private static final String INTERFACES_HINT = "write a vector of interface names, at least one";
-    private static final String PROTOCOLS_HINT = "write a vector of :tcp and :udp, at least one";
-
     /** Parses a list of distinct interface names, with the rules of the kernel's dev_valid_name(). */
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
                     "an interface name is 1 to 15 characters without / : or blanks"),
-            INTERFACES_HINT);
+            "write a vector of interface names, at least one");
 
-    static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, INTERFACES_HINT);
     private static final Kind<IpAddress> VIP = Kind.address()
             .refusing(
                     IpAddress::isUnspecified,
                     vip -> vip + " is the wildcard address; write :address :local for those of this host")
             .refusing(IpAddress::isMulticast, vip -> vip + " is a multicast address; a VIP is the address of one host")
             .unicast(vip -> vip, "a VIP is the address of one host");
-    private static final String ADDRESSES_HINT = "write a vector of addresses, at least one";
 
     private static final Kind<List<IpAddress>> ADDRESSES =
-            Kind.atLeastOne(Kind.distinct(VIP, ADDRESSES_HINT), ADDRESSES_HINT);
+            Kind.distinct(VIP, "write a vector of addresses, at least one");
 
     private static final Kind<List<IpAddress>> ADDRESS = Kind.of(
             value -> value.word().filter("local"::equals).isPresent()
@@ -48,7 +43,7 @@ public final class ListenKeys {
             VIP::schema);
 
     private static final Kind<List<Protocol>> PROTOCOLS =
-            Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), PROTOCOLS_HINT), PROTOCOLS_HINT);
+            Kind.distinct(Kind.oneOf(Protocol.class), "write a vector of :tcp and :udp, at least one");
 
     private static final Set<Protocol> ALL_PROTOCOLS = Set.of(Protocol.values());
 
@@ -72,7 +67,7 @@ public final class ListenKeys {
     private static Optional<Listen> read(Keys<Listen> keys) {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces that receive client traffic")
                 .maybe(
-                        AT_LEAST_ONE,
+                        INTERFACES,
                         "interfaces in the VIP's subnet (if there are none, all interfaces with an IP address)",
                         listen -> CommonKinds.nonEmpty(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);

@@ -56,7 +56,7 @@ public final class SettingsKeys {
                 keys.key("xdp-mode", "how Weir attaches to interfaces")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key("reply-interfaces", "interfaces that receive the targets' replies, such as `[\"eth1\"]`")
-                        .optional(Kind.orAuto(ListenKeys.AT_LEAST_ONE), Settings::replyInterfaces),
+                        .optional(Kind.orAuto(ListenKeys.INTERFACES), Settings::replyInterfaces),
                 atStart.key("route-localnet", "allow forwarding to 127.0.0.0/8: `:auto`, `true` or `false`")
                         .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
                 atStart.key("pin-path", "bpffs directory for Weir's BPF maps and links")

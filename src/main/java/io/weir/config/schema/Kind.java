@@ -297,8 +297,9 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
     }
 
+    /** Accepts a vector with at least one item and no duplicates. */
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
-        return vectorOf(kind, allowed).withReader(value -> {
+        Kind<List<T>> distinct = vectorOf(kind, allowed).withReader(value -> {
             Set<T> seen = new HashSet<>();
             Reader<T> once = item -> {
                 Optional<T> found = kind.read(item);
@@ -306,13 +307,14 @@ public interface Kind<T> extends Reader<T> {
             };
             return readItems(value, once, allowed);
         });
+        return atLeastOne(distinct, allowed);
     }
 
     static <T> Kind<List<T>> nonEmptyVectorOf(Kind<T> kind, String allowed) {
         return atLeastOne(vectorOf(kind, allowed), allowed);
     }
 
-    static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
+    private static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
         Kind<List<T>> some = kind.refusing(List::isEmpty, _ -> "found an empty vector; " + allowed);
         return of(some, some::write, () -> {
             Map<String, Object> schema = kind.schema();

@@ -4,7 +4,6 @@ package io.weir.config.setup;
 import io.weir.model.Bgp;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
-import java.util.Arrays;
 import java.util.List;
 
 /** Generates {@code bird.conf} for a BGP setup. It contains no VIP, because BIRD learns the VIPs from the node. */
@@ -14,7 +13,7 @@ final class BirdDraft {
 
     /** @param own a unique address of this host, from which the router id is derived */
     static String of(SetupRequest.Peering peering, IpAddress own, RoutedSources sources) {
-        byte[] bytes = own.bytes();
+        IpAddress routerId = new IpAddress(Family.V4, 0, own.low() & 0xffffffffL);
         StringBuilder text = new StringBuilder("""
                 # BIRD for Weir, written by `weir setup`.
                 router id %s;
@@ -39,8 +38,7 @@ final class BirdDraft {
                     connect retry time 2;
                     error wait time 1, 4;
                 }
-                """.formatted(
-                        IpAddress.ofBytes(Arrays.copyOfRange(bytes, bytes.length - 4, bytes.length)), peering.as()));
+                """.formatted(routerId, peering.as()));
         List<IpAddress> routers = peering.routers();
         routers.stream()
                 .map(IpAddress::family)

@@ -69,8 +69,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
 
     /** Derives the VRRP router ID from an address, so that both hosts agree and other VRRP pairs rarely collide. */
     private static int routerId(IpAddress address) {
-        int last = address.bytes()[address.bytes().length - 1] & 0xff;
-        return last == 0 ? 1 : last;
+        return Math.max(1, (int) address.low() & 0xff);
     }
 
     private String instance(String name, int routerId, List<Held> addresses, String scripts) {

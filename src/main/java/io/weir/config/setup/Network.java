@@ -3,7 +3,6 @@ package io.weir.config.setup;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -103,7 +102,7 @@ public interface Network {
                 return false;
             }
             int hostBits = -1 >>> network.prefixLength();
-            int host = ByteBuffer.wrap(member.bytes()).getInt() & hostBits;
+            int host = (int) member.low() & hostBits;
             return host == 0 || host == hostBits;
         }
     }
