@@ -76,17 +76,14 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                 all.add(new Cidr(IpAddress.ofBytes(address), length));
             }
             Prefixes list = Prefixes.of(all, file);
-            if (list.checksum() == checksum) {
-                return list;
+            if (list.checksum() != checksum) {
+                throw new IllegalArgumentException("wrong checksum");
             }
+            return list;
         } catch (IllegalArgumentException | BufferUnderflowException | IndexOutOfBoundsException malformed) {
-            throw new IllegalArgumentException(damage(), malformed);
+            String advice = "remove its line ';; weir-list' from the text";
+            throw new IllegalArgumentException("the stored content of " + file + " is damaged: " + advice, malformed);
         }
-        throw new IllegalArgumentException(damage());
-    }
-
-    private String damage() {
-        return "the stored content of " + file + " is damaged: remove its line ';; weir-list' from the text";
     }
 
     /**

@@ -15,7 +15,7 @@ public final class AddressText {
         return IpAddress.tryParse(text).isPresent();
     }
 
-    static boolean isName(String text) {
+    private static boolean isName(String text) {
         try {
             return HostName.parse(text).matches(".*[A-Za-z].*") && !isMistyped(text);
         } catch (IllegalArgumentException other) {

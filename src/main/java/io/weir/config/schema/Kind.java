@@ -165,11 +165,10 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
+    /** Writes an empty value as nil. The reader never sees nil, because {@link Keys} treats it as a missing key. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
-                value -> value.edn() instanceof Edn.Nil
-                        ? Optional.of(Optional.empty())
-                        : kind.read(value).map(Optional::of),
+                value -> kind.read(value).map(Optional::of),
                 found -> found.map(kind::write),
                 () -> Map.of("anyOf", List.of(kind.schema(), JsonSchema.type("null"))));
     }

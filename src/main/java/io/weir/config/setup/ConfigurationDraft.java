@@ -128,14 +128,10 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
     }
 
     private static String ports(List<String> ports) {
-        if (ports.size() == 1) {
-            return ":port " + port(ports.getFirst());
-        }
-        return ports.stream().map(ConfigurationDraft::port).collect(Collectors.joining(" ", ":ports [", "]"));
-    }
-
-    private static String port(String text) {
-        return text.contains("-") ? "\"" + text + "\"" : text;
+        String values = ports.stream()
+                .map(port -> port.contains("-") ? "\"" + port + "\"" : port)
+                .collect(Collectors.joining(" "));
+        return ports.size() == 1 ? ":port " + values : ":ports [" + values + "]";
     }
 
     private String targets(Family family) {

@@ -6,7 +6,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
 import java.util.List;
-import java.util.Optional;
 
 /** Checks that the options of a setup request are consistent with each other, without examining the host. */
 record RequestConflicts(SetupRequest request) {
@@ -104,10 +103,10 @@ record RequestConflicts(SetupRequest request) {
     }
 
     private void refuseShared(List<IpAddress> some, Part other, String what, Part... parts) {
-        Optional<IpAddress> shared =
-                some.stream().filter(addresses(other)::contains).findFirst();
-        if (shared.isPresent()) {
-            throw new SetupException(shared.get() + " is " + what, parts);
+        for (IpAddress address : some) {
+            if (addresses(other).contains(address)) {
+                throw new SetupException(address + " is " + what, parts);
+            }
         }
     }
 
