@@ -15,9 +15,9 @@ public final class Value {
     private final Edn edn;
     private final ConfigFindings findings;
 
-    // The enclosing map or vector, used to build the path for error messages. If null, {@link #key} holds the whole
-    // path.
+    /** The enclosing map or vector, for the path in error messages. If null, {@link #key} holds the whole path. */
     private final @Nullable Value parent;
+
     private final @Nullable String key;
     private final int index;
 
