@@ -40,7 +40,7 @@ import io.weir.node.host.HostWatch;
 import io.weir.node.host.InferredRoles;
 import io.weir.node.host.NextHopWatch;
 import io.weir.node.host.OpenResources;
-import io.weir.node.host.PinOwnership;
+import io.weir.node.host.PinLock;
 import io.weir.node.host.ReadyFile;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
@@ -93,7 +93,7 @@ public final class Node implements AutoCloseable {
     final RefusedCalls refusedCalls = new RefusedCalls();
     final OutageWatch outages = new OutageWatch(System::nanoTime);
 
-    private final PinOwnership pins;
+    private final PinLock pins;
     private final OpenResources resources;
     private final Connections connections;
     private final Metrics metrics;
@@ -116,13 +116,13 @@ public final class Node implements AutoCloseable {
      */
     public static Node start(Desired own, Optional<Path> file) {
         RunConditions.require(own);
-        PinOwnership pins = PinOwnership.acquire(own.settings().pinPath());
+        PinLock pins = PinLock.acquire(own.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
             return new Node(own, file, pins, resources);
         } catch (RuntimeException failed) {
             try {
-                stop(resources, pins::undoStart);
+                stop(resources, pins, !pins.isAdopted());
             } catch (RuntimeException also) {
                 failed.addSuppressed(also);
             }
@@ -131,7 +131,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** @param resources collects everything that is opened, so that the caller can close it if the start fails */
-    private Node(Desired own, Optional<Path> file, PinOwnership pins, OpenResources resources) {
+    private Node(Desired own, Optional<Path> file, PinLock pins, OpenResources resources) {
         this.pins = pins;
         this.resources = resources;
 
@@ -311,22 +311,21 @@ public final class Node implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            boolean detach = detachesOnStop();
-            stop(resources, () -> pins.release(detach));
+            stop(resources, pins, detachesOnStop());
         }
     }
 
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
-            stop(resources, pins::undoStart);
+            stop(resources, pins, !pins.isAdopted());
         }
     }
 
-    private static void stop(OpenResources resources, Runnable releasePins) {
+    private static void stop(OpenResources resources, PinLock pins, boolean detach) {
         try {
             resources.close();
         } finally {
-            releasePins.run();
+            pins.release(detach);
         }
     }
 

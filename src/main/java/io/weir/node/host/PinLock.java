@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.dataplane.attach.Detach;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
@@ -8,22 +9,20 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The lock that lets only one process write to a pinned data path. Files in a BPF file system cannot be locked, so the
  * process locks one byte of a file under /run instead. Each pin path has its own byte.
+ *
+ * @param isAdopted whether a data path was already pinned when the lock was acquired
  */
-public final class PinLock implements AutoCloseable {
+public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implements AutoCloseable {
 
     private static final LockFile FILE = new LockFile(OwnFiles.RUN.resolve("pins.lock"), OwnFiles.RUN.resolve("lock"));
-
-    private final LockFile.Held lock;
-
-    private PinLock(LockFile.Held lock) {
-        this.lock = lock;
-    }
 
     /** @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used */
     public static PinLock acquire(Path pinPath) {
@@ -38,7 +37,7 @@ public final class PinLock implements AutoCloseable {
                         .orElse("");
                 throw new IllegalStateException("another weir runs on " + pinPath + holder + ": stop it first");
             }
-            return new PinLock(lock.get());
+            return new PinLock(pinPath, lock.get(), !isEmpty(pinPath));
         } catch (OverlappingFileLockException e) {
             throw new IllegalStateException(
                     "a load balancer of this process runs on " + pinPath + ": close it first", e);
@@ -80,6 +79,28 @@ public final class PinLock implements AutoCloseable {
     /** Hashes the pin path. The hash selects a byte in the lock file, and is part of {@link RuntimeFile} names. */
     public static long position(Path pinPath) {
         return Hashes.crc32(Pins.canonical(pinPath).toString());
+    }
+
+    /** Whether nothing is pinned at this path. Root may have created an empty directory there before Weir started. */
+    public static boolean isEmpty(Path path) {
+        if (!Files.isDirectory(path)) {
+            return !Files.exists(path);
+        }
+        try (Stream<Path> pins = Files.list(path)) {
+            return pins.findAny().isEmpty();
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    public void release(boolean detach) {
+        try {
+            if (detach && Files.exists(path)) {
+                Detach.everythingUnder(path);
+            }
+        } finally {
+            close();
+        }
     }
 
     @Override

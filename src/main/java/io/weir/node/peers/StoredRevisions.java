@@ -17,7 +17,7 @@ import io.weir.model.Desired;
 import io.weir.model.Prefixes;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.node.host.PinOwnership;
+import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StateDirectory;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public record StoredRevisions(
         return new RunRecord(
                 StateDirectory.file("running", pinPath),
                 RuntimeFile.RUNNING_REVISION.path(pinPath),
-                !PinOwnership.isEmpty(pinPath));
+                !PinLock.isEmpty(pinPath));
     }
 
     /** Whether the node has ever stored a revision. If so, the proxies in its configuration file are ignored. */
