@@ -240,7 +240,7 @@ public final class Node implements AutoCloseable {
         Set<Endpoint> fixedTargets =
                 desired.proxies().stream().flatMap(Proxy::fixedEndpoints).collect(Collectors.toUnmodifiableSet());
         return resources
-                .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)
+                .add(new HostWatch(engine, new HostView(), onChange), HostWatch::close)
                 .onAddressChange(dataplane::writeOwnAddresses)
                 .start(fixedTargets);
     }

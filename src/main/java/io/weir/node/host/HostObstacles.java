@@ -73,7 +73,7 @@ public final class HostObstacles {
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());
-        paths.putAll(HostView.ofKernel().paths(missing));
+        paths.putAll(new HostView().paths(missing));
     }
 
     private List<Finding> ofFirewall(Predicate<String> handlesReplies) {

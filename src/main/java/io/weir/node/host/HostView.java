@@ -12,52 +12,35 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads this host's interfaces and routes from the kernel. The methods can fail transiently. */
-public interface HostView {
+/** Reads the interfaces and routes of the calling thread's network namespace. The methods can fail transiently. */
+public class HostView {
 
-    Map<String, Integer> interfaces();
+    Map<String, Integer> interfaces() {
+        return NetworkInterfaces.all();
+    }
 
     /** Returns the subnets of each Ethernet interface, by interface name. */
-    Map<String, Set<Cidr>> networks();
+    Map<String, Set<Cidr>> networks() {
+        return HostListeners.networks();
+    }
+
+    Set<IpAddress> addresses() {
+        return OwnAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
+    }
 
     /** Returns the outgoing interface for each target. Targets without a route are omitted. */
-    Map<Endpoint, String> paths(Set<Endpoint> targets);
-
-    Set<IpAddress> addresses();
-
-    /** Reads from the kernel, in the network namespace of the calling thread. */
-    static HostView ofKernel() {
-        return new HostView() {
-            @Override
-            public Map<String, Integer> interfaces() {
-                return NetworkInterfaces.all();
+    Map<Endpoint, String> paths(Set<Endpoint> targets) {
+        Map<Endpoint, String> paths = new HashMap<>();
+        Map<Integer, Optional<String>> names = new HashMap<>();
+        try (RoutingTable table = new RoutingTable()) {
+            for (Endpoint target : targets) {
+                table.interfaceTo(target.address().bytes())
+                        .ifPresent(index -> names.computeIfAbsent(index, NetworkInterfaces::name)
+                                .ifPresent(name -> paths.put(target, name)));
             }
-
-            @Override
-            public Map<String, Set<Cidr>> networks() {
-                return HostListeners.networks();
-            }
-
-            @Override
-            public Set<IpAddress> addresses() {
-                return OwnAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
-            }
-
-            @Override
-            public Map<Endpoint, String> paths(Set<Endpoint> targets) {
-                Map<Endpoint, String> paths = new HashMap<>();
-                Map<Integer, Optional<String>> names = new HashMap<>();
-                try (RoutingTable table = new RoutingTable()) {
-                    for (Endpoint target : targets) {
-                        table.interfaceTo(target.address().bytes())
-                                .ifPresent(index -> names.computeIfAbsent(index, NetworkInterfaces::name)
-                                        .ifPresent(name -> paths.put(target, name)));
-                    }
-                }
-                // The zone of a link-local address names its interface.
-                targets.forEach(target -> target.zone().ifPresent(zone -> paths.put(target, zone)));
-                return paths;
-            }
-        };
+        }
+        // The zone of a link-local address names its interface.
+        targets.forEach(target -> target.zone().ifPresent(zone -> paths.put(target, zone)));
+        return paths;
     }
 }

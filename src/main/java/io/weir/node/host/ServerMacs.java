@@ -57,7 +57,7 @@ public final class ServerMacs {
         }
         Map<IpAddress, Set<IpAddress>> servers = servers(snapshot);
         if (!servers.isEmpty()) {
-            Set<IpAddress> own = HostView.ofKernel().addresses();
+            Set<IpAddress> own = new HostView().addresses();
             servers.values().removeIf(addresses -> Collections.disjoint(addresses, own));
         }
         learn(servers.values().stream().flatMap(Set::stream).collect(Collectors.toSet()));

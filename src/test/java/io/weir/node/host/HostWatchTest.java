@@ -169,7 +169,7 @@ class HostWatchTest {
     }
 
     /** A fake host with one interface. A test can make reading the interface list fail. */
-    private static final class FakeHostView implements HostView {
+    private static final class FakeHostView extends HostView {
 
         final AtomicInteger failures = new AtomicInteger();
         final List<Set<Endpoint>> asked = new CopyOnWriteArrayList<>();
