@@ -6,6 +6,8 @@ import io.weir.cluster.revision.Replica.Runner;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.RevisionFiles;
 import io.weir.config.Changes;
+import io.weir.config.ConfigError;
+import io.weir.config.ConfigException;
 import io.weir.config.SharedText;
 import io.weir.config.StoredList;
 import io.weir.config.TargetFile;
@@ -22,23 +24,31 @@ import io.weir.node.operations.EngineOperations;
 import io.weir.stats.DataPathCounts;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Validates configuration revisions and applies them to the engine. Not thread-safe. */
+/**
+ * Builds and validates configuration revisions, and applies them to the engine. A revision's text embeds the allow and
+ * deny lists, which are carried over unchanged unless a request replaces them. Not thread-safe.
+ */
 final class RevisionRunner implements Runner {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
     private static final int LOGGED_CHANGES = 50;
+
+    /** The display name of this node. */
+    final String self;
 
     private final EngineOperations engine;
     private final UnaryOperator<Set<String>> unresolved;
@@ -54,11 +64,15 @@ final class RevisionRunner implements Runner {
 
     private record Checked(String id, Settings own, Desired desired) {}
 
+    record Built(String text, Desired desired) {}
+
     RevisionRunner(
             StoredRevisions start,
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
-            DataPathCounts counts) {
+            DataPathCounts counts,
+            String self) {
+        this.self = self;
         this.engine = engine;
         this.unresolved = unresolved;
         this.counts = counts;
@@ -97,10 +111,6 @@ final class RevisionRunner implements Runner {
         return engine.status().desired().orElseThrow();
     }
 
-    Optional<Revision> running() {
-        return running;
-    }
-
     Desired read(String text, String name) {
         return read(text, name, active().settings());
     }
@@ -115,7 +125,7 @@ final class RevisionRunner implements Runner {
     }
 
     /** @throws io.weir.config.ConfigException if an access list file is invalid */
-    ListUpdate readLists(String self) {
+    ListUpdate readLists() {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), lists, self);
     }
 
@@ -126,6 +136,66 @@ final class RevisionRunner implements Runner {
 
     Desired completed(Desired own) {
         return running.map(revision -> read(revision, own.settings())).orElse(new Desired(List.of(), own.settings()));
+    }
+
+    /**
+     * Embeds copies of the allow and deny lists in a configuration text. If the text lacks a list, the list is copied
+     * from the newest revision. If that lacks it too, the list's file is read.
+     *
+     * @throws ConfigException with all errors in the text
+     */
+    Built written(String text, String name, Optional<Revision> head) {
+        Map<Path, StoredList> lists = StoredList.in(head.map(Revision::text).orElse(""), name);
+        StoredList.in(text, name).forEach((file, list) -> {
+            requireIntact(list, name);
+            lists.merge(file, list, (present, given) -> present.checksum() == given.checksum() ? present : given);
+        });
+        Desired desired = read(StoredList.attach(text, lists.values()), name);
+        return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
+    }
+
+    /** Throws if an access list is corrupt. The parser may not notice, because it skips lists with a known checksum. */
+    private static void requireIntact(StoredList list, String name) {
+        try {
+            var _ = list.prefixes();
+        } catch (IllegalArgumentException damaged) {
+            throw new ConfigException(name, List.of(new ConfigError("", 0, String.valueOf(damaged.getMessage()))));
+        }
+    }
+
+    /** Edits the text of the running revision so that it yields the given configuration. */
+    String changed(Desired after) {
+        String text = runningText();
+        List<StoredList> lists = used(after, StoredList.in(text, ""));
+        Function<String, Desired> parser = candidate -> read(StoredList.attach(candidate, lists), "");
+        String patched = SharedText.changed(StoredList.strip(text), active(), after, parser);
+        return StoredList.attach(patched, lists);
+    }
+
+    String withLists(Map<Path, Prefixes> changed) {
+        Map<Path, Prefixes> lists = StoredList.usedBy(active());
+        lists.replaceAll(changed::getOrDefault);
+        return StoredList.attach(runningText(), lines(lists.values(), StoredList.in(runningText(), "")));
+    }
+
+    private String runningText() {
+        return running.map(Revision::text).orElse("{:proxies []}\n");
+    }
+
+    private List<StoredList> used(Desired desired, Map<Path, StoredList> stored) {
+        return lines(StoredList.usedBy(desired).values(), stored);
+    }
+
+    private List<StoredList> lines(Collection<Prefixes> lists, Map<Path, StoredList> stored) {
+        Collection<Prefixes> active = StoredList.usedBy(active()).values();
+        return lists.stream()
+                .map(list -> list.file()
+                        .map(stored::get)
+                        .filter(line -> line.checksum() == list.checksum())
+                        .orElseGet(() -> active.contains(list)
+                                ? StoredList.of(list)
+                                : StoredList.of(list, self, System.currentTimeMillis())))
+                .toList();
     }
 
     @Override

@@ -46,11 +46,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private static final String AUTO_ROLLBACK_AUTHOR = "(weir)";
 
     private final RevisionRunner runner;
-    private final RevisionTexts texts;
     private final Agreement agreement;
     private final Replica replica;
     private final RevisionFiles files;
-    private final String self;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
 
@@ -59,12 +57,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private volatile Agreement.View view;
 
-    /** @param self the display name of this node */
-    RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers, String self) {
+    RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers) {
         this.runner = runner;
-        this.self = self;
         this.files = start.files();
-        this.texts = new RevisionTexts(runner, self);
         this.replica = new Replica(
                 files, runner, start.revision().map(Revision::id).orElse(""), now(), System.currentTimeMillis());
         this.agreement = new Agreement(replica, peers);
@@ -141,7 +136,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 }
                 read(head.map(Header::id)); // fail early if the rollback target is unreadable
             }
-            RevisionTexts.Built built = texts.written(
+            RevisionRunner.Built built = runner.written(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
             String note = draft.name() + ": " + summary(built.desired());
             return new Request(built.text(), built.desired(), note, draft.confirmSeconds(), Purpose.CHANGE);
@@ -203,7 +198,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(false, () -> {
             requireChangeable();
             Desired desired = change.apply(runner.active());
-            return new Request(texts.changed(desired), desired, summary(desired), 0, Purpose.CHANGE);
+            return new Request(runner.changed(desired), desired, summary(desired), 0, Purpose.CHANGE);
         });
     }
 
@@ -257,7 +252,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Revision revision(Request request) {
         History history = view.history();
-        Origin origin = new Origin(Author.current(), self, System.currentTimeMillis(), request.note());
+        Origin origin = new Origin(Author.current(), runner.self, System.currentTimeMillis(), request.note());
         List<String> settled = request.purpose() == Purpose.SETTLEMENT
                 ? history.lost().stream().map(Header::id).toList()
                 : List.of();
@@ -318,20 +313,20 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     /** @throws io.weir.config.ConfigException if one of this node's access list files has errors */
     public synchronized ListUpdate readLists() {
-        return runner.readLists(self);
+        return runner.readLists();
     }
 
     /** Builds a configuration from the local settings, the running revision and any changed allow or deny lists. */
     public synchronized Desired completed(Desired own, ListUpdate lists) {
         return lists.changed().isEmpty()
                 ? runner.completed(own)
-                : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
+                : runner.read(runner.withLists(lists.changed()), "the running revision", own.settings());
     }
 
     public Result replaceLists(ListUpdate lists) {
         return propose(false, () -> {
             requireChangeable();
-            String text = texts.withLists(lists.changed());
+            String text = runner.withLists(lists.changed());
             return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
         });
     }

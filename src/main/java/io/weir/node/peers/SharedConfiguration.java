@@ -67,7 +67,7 @@ public final class SharedConfiguration implements AutoCloseable {
                 .or(NodeNames::ofThisHost)
                 .orElse("");
         this.revisions = start.map(stored ->
-                new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts), new Peers(), self));
+                new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts, self), new Peers()));
         membership.ifPresent(members -> members.configs().onFrame(this::received));
         revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> unfetched(service))));
     }

@@ -135,8 +135,8 @@ class StoredRevisionsTest {
         Desired own = ConfigFile.load(file);
         try (Rig rig = new Rig()) {
             rig.operations.replace(start.desired());
-            RevisionRunner runner = new RevisionRunner(start, rig.operations, _ -> Set.of(), rig.counted);
-            try (RevisionService service = new RevisionService(start, runner, new NoPeers(), "lb-1")) {
+            RevisionRunner runner = new RevisionRunner(start, rig.operations, _ -> Set.of(), rig.counted, "lb-1");
+            try (RevisionService service = new RevisionService(start, runner, new NoPeers())) {
                 Files.writeString(list, "");
                 new ConfigSource(file, false, new OwnFile(service, service::replaceOwn, own))
                         .read()
