@@ -209,8 +209,7 @@ public final class Node implements AutoCloseable {
         // 5. Join the cluster.
         stored.ifPresent(revisions -> revisions.storeFirst(own));
         this.shared = new SharedConfiguration(
-                stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts);
-        resources.add(shared, SharedConfiguration::close);
+                stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts, resources);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.watchMembers(scheduler, dataplane, engine::announce);

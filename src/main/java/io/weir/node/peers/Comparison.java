@@ -5,7 +5,6 @@ import io.weir.cluster.ConfigLinks;
 import io.weir.cluster.Membership;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.config.ServedText;
-import io.weir.engine.Scheduler;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.Hashes;
@@ -13,7 +12,6 @@ import io.weir.model.NodeId;
 import io.weir.model.Outage;
 import io.weir.node.discovery.Discovery;
 import io.weir.policy.VipRole;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +29,7 @@ import java.util.stream.Stream;
  * Compares this node's configuration with each peer's, by exchanging hashes every second and full texts on demand. The
  * message with the hash also carries the node's VRRP roles.
  */
-final class Comparison implements AutoCloseable {
+final class Comparison {
 
     private static final long TIMEOUT_SECONDS = 10;
 
@@ -43,7 +41,6 @@ final class Comparison implements AutoCloseable {
     private final Map<NodeId, CompletableFuture<String>> pendingRequests = new ConcurrentHashMap<>();
     private final Discovery discovery;
     private final ListingComparison listings = new ListingComparison();
-    private final Scheduler scheduler = new Scheduler();
     private Optional<Desired> fingerprinted = Optional.empty();
     private volatile String fingerprint = "";
 
@@ -57,10 +54,9 @@ final class Comparison implements AutoCloseable {
         this.membership = membership;
         this.links = membership.configs();
         this.configuration = configuration;
-        scheduler.every("comparison", Duration.ofSeconds(1), this::sendFingerprint);
     }
 
-    private void sendFingerprint() {
+    void sendFingerprint() {
         Set<NodeId> peers = links.peers();
         peerReports.keySet().retainAll(peers);
         Desired present = configuration.get();
@@ -151,10 +147,5 @@ final class Comparison implements AutoCloseable {
                 : "";
         pendingRequests.remove(peer, answer);
         return peerText.isEmpty() ? Optional.empty() : Optional.of(ServedText.between(text(), peerText));
-    }
-
-    @Override
-    public void close() {
-        scheduler.close();
     }
 }

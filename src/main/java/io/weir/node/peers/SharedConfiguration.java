@@ -11,6 +11,7 @@ import io.weir.config.SharedText;
 import io.weir.config.keys.PrefixFiles;
 import io.weir.config.setup.RoutedSources;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Scheduler;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
@@ -18,12 +19,14 @@ import io.weir.model.NodeId;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
 import io.weir.node.discovery.Discovery;
+import io.weir.node.host.OpenResources;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.problems.OutageWatch;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +36,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** Sets up the sharing of configuration revisions, and the {@link Comparison} with the peers' configurations. */
-public final class SharedConfiguration implements AutoCloseable {
+public final class SharedConfiguration {
 
     /** The path at which {@code weir setup} writes the keyring on a node that joins the cluster. */
     private static final Path KEYRING = Path.of("/etc/weir/keyring");
@@ -56,18 +59,22 @@ public final class SharedConfiguration implements AutoCloseable {
             UnaryOperator<Set<String>> unresolved,
             Supplier<Map<String, VipRole>> vipRoles,
             Discovery discovery,
-            DataPathCounts counts) {
+            DataPathCounts counts,
+            OpenResources resources) {
         this.cluster = cluster;
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
         this.comparison = membership.map(members ->
                 new Comparison(members, () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
+        Scheduler scheduler = resources.add(new Scheduler(), Scheduler::close);
+        comparison.ifPresent(peers -> scheduler.every("comparison", Duration.ofSeconds(1), peers::sendFingerprint));
         String self = membership
                 .map(members -> members.nameOf(members.self()))
                 .or(NodeNames::ofThisHost)
                 .orElse("");
         this.revisions = start.map(stored ->
                 new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts, self), new Peers()));
+        revisions.ifPresent(service -> resources.add(service, RevisionService::close));
         membership.ifPresent(members -> members.configs().onFrame(this::received));
         revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> unfetched(service))));
     }
@@ -178,11 +185,5 @@ public final class SharedConfiguration implements AutoCloseable {
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
                 + membership.orElseThrow().invitations().offer(welcome.getBytes(StandardCharsets.UTF_8))
                 + RoutedSources.placeholders(settings.sourceNetworks());
-    }
-
-    @Override
-    public void close() {
-        revisions.ifPresent(RevisionService::close);
-        comparison.ifPresent(Comparison::close);
     }
 }
