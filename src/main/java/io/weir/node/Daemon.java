@@ -105,7 +105,6 @@ public final class Daemon implements Configurations, AutoCloseable {
         LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages.addSingle(Kind.CONFIG_UNSAVED, reload.unsaved()::warning);
         node.outages.afterPoll(outages -> recordConfigProblems(outages, problems));
-        requests.start();
         Thread.ofVirtual()
                 .name("weir-obstacles")
                 .start(() -> HostObstacles.atStart(node.status()).forEach(LOG::warn));

@@ -1,10 +1,12 @@
 package io.weir.node.reload;
 
 import io.weir.model.Interrupts;
-import java.time.Duration;
 import java.util.LinkedHashSet;
-import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -13,51 +15,37 @@ import java.util.function.Consumer;
  */
 public final class ReloadRequests implements AutoCloseable {
 
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+    private static final long CLOSE_TIMEOUT_SECONDS = 5;
 
     private final Consumer<String> reload;
     private final Set<String> reasons = new LinkedHashSet<>();
-    private final Thread thread =
-            Thread.ofPlatform().name("weir-reload").daemon().unstarted(() -> Interrupts.await(this::run));
-    private boolean closed;
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("weir-reload").daemon().factory());
 
     /** @param reload runs a reload, given the reason to log; must not throw */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }
 
-    public ReloadRequests start() {
-        thread.start();
-        return this;
-    }
-
     public synchronized void request(String reason) {
+        if (reasons.isEmpty() && !thread.isShutdown()) {
+            thread.execute(() -> takeReasons().ifPresent(reload));
+        }
         reasons.add(reason);
-        notifyAll();
     }
 
-    private void run() throws InterruptedException {
-        for (List<String> batch = next(); !batch.isEmpty(); batch = next()) {
-            reload.accept(String.join(", ", batch));
-        }
-    }
-
-    private synchronized List<String> next() throws InterruptedException {
-        while (reasons.isEmpty() && !closed) {
-            wait();
-        }
-        List<String> taken = closed ? List.of() : List.copyOf(reasons);
+    private synchronized Optional<String> takeReasons() {
+        String taken = String.join(", ", reasons);
         reasons.clear();
-        return taken;
+        return thread.isShutdown() ? Optional.empty() : Optional.of(taken);
     }
 
     /** Waits for a running reload, but with a timeout, because reading the file may hang on a faulty disk. */
     @Override
     public void close() {
         synchronized (this) {
-            closed = true;
-            notifyAll();
+            thread.shutdown();
         }
-        Interrupts.await(() -> thread.join(CLOSE_TIMEOUT));
+        Interrupts.await(() -> thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 }

@@ -15,7 +15,7 @@ class ReloadRequestsTest {
 
     @Test
     void requests_during_a_reload_are_merged_into_one_more_reload() throws Exception {
-        try (ReloadRequests requests = new ReloadRequests(this::reload).start()) {
+        try (ReloadRequests requests = new ReloadRequests(this::reload)) {
             requests.request("SIGHUP");
             assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
             for (int signal = 0; signal < 1000; signal++) {
@@ -34,7 +34,7 @@ class ReloadRequestsTest {
     /** Also checks that a reload request after {@code close()} is ignored. */
     @Test
     void close_waits_for_the_running_reload() throws Exception {
-        ReloadRequests requests = new ReloadRequests(this::reload).start();
+        ReloadRequests requests = new ReloadRequests(this::reload);
         requests.request("SIGHUP");
         assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
         requests.request("SIGHUP");
