@@ -173,10 +173,10 @@ public final class Node implements AutoCloseable {
         resources.add(probes, TargetProbes::close);
         network.onRouteChange(probes::checkUnreachableTargets);
         SnapshotLookup names = new SnapshotLookup(engine);
-        clusterService.ifPresent(cluster -> cluster.replicate(dataplane, engine, resources));
+        Optional<FlowStream.Observer> replication =
+                clusterService.flatMap(cluster -> cluster.replicate(dataplane, engine, resources));
         FailureLog failures = resources.add(
                 new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
-        Optional<FlowStream.Observer> replication = clusterService.flatMap(ClusterService::observer);
         this.statistics = resources.add(
                 new FlowStatistics(dataplane.events(), names, failures, replication), FlowStatistics::close);
         EndpointProbes.start(scheduler, statistics.stream());
@@ -212,15 +212,14 @@ public final class Node implements AutoCloseable {
                 stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts, resources);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
-            cluster.watchMembers(scheduler, dataplane, engine::announce);
-            cluster.start(engine, probes);
+            cluster.start(engine, probes, dataplane, scheduler);
             // Register the cluster a second time so that it closes early: resources close in reverse order.
             resources.add(cluster, ClusterService::close);
         });
 
         // 6. Start the tasks that need an active configuration.
         stateStore.start();
-        pools.start(counts);
+        pools.start();
         NodeOutages.connect(this, pinPath, pins.isAdopted());
         // Problem detection reads the other components, so it gets its own scheduler, which is closed before them.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
@@ -228,7 +227,7 @@ public final class Node implements AutoCloseable {
 
     private HostWatch watchNetwork(Desired desired) {
         NextHopWatch nextHops = new NextHopWatch(desired.settings().pinPath());
-        resources.add(nextHops, NextHopWatch::close).start();
+        resources.add(nextHops, NextHopWatch::close);
         ServerMacs serverMacs = new ServerMacs(dataplane::writeServerMacs);
         Consumer<Set<Endpoint>> onChange = targets -> {
             nextHops.changed(targets);

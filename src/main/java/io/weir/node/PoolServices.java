@@ -11,7 +11,6 @@ import io.weir.node.checks.ConnectionResets;
 import io.weir.node.checks.HealthNotifier;
 import io.weir.node.peers.ClusterService;
 import io.weir.probe.ProcessReaper;
-import io.weir.stats.DataPathCounts;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -49,9 +48,9 @@ final class PoolServices implements AutoCloseable {
     }
 
     /** Call this after the first configuration has been applied. */
-    void start(DataPathCounts counts) {
+    void start() {
         scheduler.loop("notify", new HealthNotifier(engine, started, reaper)::notifyChanges);
-        scheduler.loop("resets", new ConnectionResets(engine, dataplane, counts)::awaitAndReset);
+        scheduler.loop("resets", new ConnectionResets(engine, dataplane, dataplane.counters())::awaitAndReset);
         scheduler.every("persistence", Duration.ofMillis(100), this::tick);
     }
 

@@ -39,14 +39,10 @@ public final class NextHopWatch implements AutoCloseable {
     private volatile Set<Endpoint> targets = Set.of();
     private volatile boolean hasTargets;
 
+    /** Routes are not scanned until {@link #changed} is first called. */
     public NextHopWatch(Path pinPath) {
         this.neighbours = new NextHopNeighbours(pinPath);
-    }
-
-    /** Routes are not scanned until {@link #changed} is first called. */
-    public NextHopWatch start() {
         scheduler.loop("next-hops", this::awaitAndScan);
-        return this;
     }
 
     /** Requests a scan, because targets, links, routes or neighbours have changed. */

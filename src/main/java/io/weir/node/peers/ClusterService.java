@@ -12,7 +12,6 @@ import io.weir.cluster.link.PeerAddress;
 import io.weir.dataplane.KernelDataplane;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.Notice.MemberChange;
-import io.weir.engine.Notice.MemberNotice;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.loop.Engine;
@@ -44,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -124,7 +122,7 @@ public final class ClusterService implements AutoCloseable {
         return keys.size();
     }
 
-    public void replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
+    public Optional<FlowStream.Observer> replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
         if (settings.sharesFlows()) {
             Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
             ShadowTable shadows = dataplane.shadows(proxyNames);
@@ -145,6 +143,7 @@ public final class ClusterService implements AutoCloseable {
             unreplicatedFlows = () -> dataplane.counters().expiry().flows();
             membership.replicateFlows(new DisabledReplication());
         }
+        return flows.map(FlowEventAdapter::new);
     }
 
     /**
@@ -160,10 +159,6 @@ public final class ClusterService implements AutoCloseable {
     /** Tells flow replication that the {@code :address-hook} program has routed these addresses to this host. */
     public void addressesRouted(Set<IpAddress> moved) {
         flows.ifPresent(thread -> thread.routed(moved));
-    }
-
-    public Optional<FlowStream.Observer> observer() {
-        return flows.map(FlowEventAdapter::new);
     }
 
     ReplicationStatus replication() {
@@ -238,7 +233,13 @@ public final class ClusterService implements AutoCloseable {
         revisions = unfetched;
     }
 
-    public void start(Engine engine, TargetProbes probes) {
+    public void start(Engine engine, TargetProbes probes, KernelDataplane dataplane, Scheduler tasks) {
+        tasks.consume("members", membership.subscribe(1024), event -> {
+            if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {
+                divideSourcePorts(event.node(), dataplane);
+            }
+            engine.announce(event.notice());
+        });
         facts.start(membership, engine, probes);
         probes.shareChecks(facts::checks);
         membership.start();
@@ -336,15 +337,6 @@ public final class ClusterService implements AutoCloseable {
             facts.close();
             membership.close();
         }
-    }
-
-    public void watchMembers(Scheduler tasks, KernelDataplane dataplane, Consumer<MemberNotice> listener) {
-        tasks.consume("members", membership.subscribe(1024), event -> {
-            if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {
-                divideSourcePorts(event.node(), dataplane);
-            }
-            listener.accept(event.notice());
-        });
     }
 
     /**

@@ -121,7 +121,7 @@ class NextHopWatchTest {
     }
 
     private NextHopWatch watch() throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), () -> new NextHopWatch(PIN_PATH).start());
+        return NetworkNamespace.run(namespaces.path("lb"), () -> new NextHopWatch(PIN_PATH));
     }
 
     private String neighbour(String address) {
