@@ -1,6 +1,7 @@
 package io.weir.node.checks;
 
 import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
@@ -14,7 +15,6 @@ import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
-import io.weir.model.Settings;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.TargetSource;
 import io.weir.node.discovery.Discovery;
@@ -104,14 +104,14 @@ final class NameLookups implements AutoCloseable {
     /**
      * Sets the host names to track. Names of targets are resolved periodically; names in source routes are only cached.
      */
-    void update(List<ProxyStatus> proxies, Settings settings) {
-        Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
+    void update(Snapshot snapshot) {
+        Desired desired = snapshot.desired().orElseThrow();
         Map<String, Duration> hosts = refreshIntervals(desired);
         discovery.configure(desired);
         watch.setRoom(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
         watch.setNames(hosts);
         Map<String, List<IpAddress>> sources = new HashMap<>();
-        proxies.stream().flatMap(status -> status.routes().stream()).forEach(route -> {
+        snapshot.proxies().stream().flatMap(status -> status.routes().stream()).forEach(route -> {
             if (route.route().source() instanceof Source.Host host) {
                 List<Cidr> prefixes = route.prefixes();
                 sources.put(host.name(), prefixes.stream().map(Cidr::address).toList());

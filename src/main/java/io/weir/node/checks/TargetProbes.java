@@ -99,7 +99,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             return; // no configuration is applied yet
         }
         try {
-            names.update(snapshot.proxies(), snapshot.settings().get());
+            names.update(snapshot);
             checks.update(snapshot, names.remembered(snapshot.proxies()), checkedByPeers.keySet());
             updatedFor = results;
         } catch (RuntimeException failed) {

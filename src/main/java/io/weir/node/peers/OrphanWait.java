@@ -22,7 +22,6 @@ final class OrphanWait {
     private final Supplier<Optional<String>> query;
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
-    private boolean hasQueried;
 
     /** @param query returns a message if a peer holds replicas whose owner node is down; may take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
@@ -33,8 +32,7 @@ final class OrphanWait {
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
-            long delay = hasQueried ? RETRY_MILLIS : 0;
-            hasQueried = true;
+            long delay = lastResult.equals(NOT_QUERIED) ? 0 : RETRY_MILLIS;
             Executor later = CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
             pendingQuery = CompletableFuture.supplyAsync(query, later)
                     .exceptionally(failed -> Optional.of("cannot query the peers: " + failed));

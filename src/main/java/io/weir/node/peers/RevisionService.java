@@ -139,7 +139,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             RevisionRunner.Built built = runner.written(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
             String note = draft.name() + ": " + summary(built.desired());
-            return new Request(built.text(), built.desired(), note, draft.confirmSeconds(), Purpose.CHANGE);
+            return new Request(built.text(), built.desired(), note, draft.confirmSeconds(), false);
         });
     }
 
@@ -154,8 +154,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
                     read(name.or(() -> Optional.of(defaultRollbackTarget().id())));
             String label = "revision " + earlier.header().number();
             Desired desired = runner.read(earlier.text(), label);
-            Purpose purpose = view.history().lost().contains(earlier.header()) ? Purpose.SETTLEMENT : Purpose.CHANGE;
-            return new Request(earlier.text(), desired, "back to " + label, confirmSeconds, purpose);
+            boolean settlesFork = view.history().lost().contains(earlier.header());
+            return new Request(earlier.text(), desired, "back to " + label, confirmSeconds, settlesFork);
         });
     }
 
@@ -189,7 +189,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
             }
             Revision newest = read(head.map(Header::id));
             String note = "revision " + newest.header().number() + " is confirmed";
-            return new Request(newest.text(), runner.active(), note, 0, Purpose.SETTLEMENT);
+            return new Request(newest.text(), runner.active(), note, 0, true);
         });
     }
 
@@ -198,7 +198,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(false, () -> {
             requireChangeable();
             Desired desired = change.apply(runner.active());
-            return new Request(runner.changed(desired), desired, summary(desired), 0, Purpose.CHANGE);
+            return new Request(runner.changed(desired), desired, summary(desired), 0, false);
         });
     }
 
@@ -217,13 +217,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    private enum Purpose {
-        CHANGE,
-        /** Chooses between conflicting configuration revisions after a network partition. */
-        SETTLEMENT
-    }
-
-    private record Request(String text, Desired desired, String note, int confirmSeconds, Purpose purpose) {}
+    /** @param settlesFork whether the request chooses between conflicting revisions after a network partition */
+    private record Request(String text, Desired desired, String note, int confirmSeconds, boolean settlesFork) {}
 
     private Result propose(boolean isDryRun, Supplier<Request> requestSupplier) {
         proposalLock.lock();
@@ -237,7 +232,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 Revision revision = revision(request);
                 RevisionRunner.requireSendable(revision);
                 Optional<String> content = view.history().head().map(Header::content);
-                if (request.purpose() == Purpose.CHANGE
+                if (!request.settlesFork()
                         && content.equals(Optional.of(revision.header().content()))) {
                     return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
                 }
@@ -253,9 +248,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Revision revision(Request request) {
         History history = view.history();
         Origin origin = new Origin(Author.current(), runner.self, System.currentTimeMillis(), request.note());
-        List<String> settled = request.purpose() == Purpose.SETTLEMENT
-                ? history.lost().stream().map(Header::id).toList()
-                : List.of();
+        List<String> settled =
+                request.settlesFork() ? history.lost().stream().map(Header::id).toList() : List.of();
         return Revision.of(history.head(), origin, request.confirmSeconds(), settled, request.text());
     }
 
@@ -327,7 +321,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(false, () -> {
             requireChangeable();
             String text = runner.withLists(lists.changed());
-            return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, Purpose.CHANGE);
+            return new Request(text, runner.read(text, "the running revision"), lists.summary(), 0, false);
         });
     }
 
