@@ -86,9 +86,7 @@ public final class FileChanges implements AutoCloseable {
 
     /** Returns the watch descriptor, or a negative number if the path does not exist. */
     private int add(Path path, int mask) {
-        try (Arena arena = Arena.ofConfined()) {
-            return (int) ADD.callErrno(queue.number(), arena.allocateFrom(path.toString()), mask);
-        }
+        return (int) ADD.callErrno(queue.number(), path.toString(), mask);
     }
 
     private void remove(int watch) {

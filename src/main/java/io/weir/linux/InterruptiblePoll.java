@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /** Waits for input on a descriptor with poll(2). Any other thread can interrupt the wait through an eventfd. */
@@ -37,37 +36,31 @@ public final class InterruptiblePoll {
         if (ended) {
             return false; // the descriptors may already be closed
         }
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment polls = polls(arena);
-            while (!ended && Libc.POLL.callErrno(polls, 2L, timeoutMillis) != 0) {
-                if (!ended && polls.get(JAVA_SHORT, 6) != 0) {
-                    return true;
-                }
+        MemorySegment polls = polls();
+        while (!ended && Libc.POLL.callErrno(polls, 2L, timeoutMillis) != 0) {
+            if (!ended && polls.get(JAVA_SHORT, 6) != 0) {
+                return true;
             }
         }
         return false;
     }
 
     public boolean hasInput() {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment polls = polls(arena);
-            Libc.POLL.callErrno(polls, 1L, 0);
-            return polls.get(JAVA_SHORT, 6) != 0;
-        }
+        MemorySegment polls = polls();
+        Libc.POLL.callErrno(polls, 1L, 0);
+        return polls.get(JAVA_SHORT, 6) != 0;
     }
 
     /** Allocates two struct pollfd. Each is two ints: the descriptor, then "events" and "revents" packed together. */
-    private MemorySegment polls(Arena arena) {
-        return arena.allocateFrom(JAVA_INT, input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
+    private MemorySegment polls() {
+        return NativeFunction.ints(input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
     }
 
     /** Wakes up the waiting thread. This is safe even after {@link #release}. */
     public synchronized void end() {
         ended = true;
         if (!released) {
-            try (Arena arena = Arena.ofConfined()) {
-                WRITE.callErrno(wakeUp.number(), arena.allocateFrom(JAVA_LONG, 1L), 8L);
-            }
+            WRITE.callErrno(wakeUp.number(), MemorySegment.ofArray(new long[] {1}), 8L);
         }
     }
 

@@ -23,7 +23,7 @@ public final class Libbpf {
 
     private static final int LEVEL_INFO = 1;
 
-    private static final ThreadLocal<StringBuilder> MESSAGES = new ThreadLocal<>();
+    private static final ScopedValue<StringBuilder> MESSAGES = ScopedValue.newInstance();
     private static final NativeFunction FORMAT =
             NativeFunction.libc("vsnprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, ADDRESS);
 
@@ -43,15 +43,14 @@ public final class Libbpf {
 
     /** The log callback for libbpf. It must not throw, because an exception in an upcall terminates the JVM. */
     private static int print(int level, MemorySegment format, MemorySegment arguments) {
-        StringBuilder messages = MESSAGES.get();
-        if (messages == null || level > LEVEL_INFO) {
+        if (!MESSAGES.isBound() || level > LEVEL_INFO) {
             return 0;
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = arena.allocate(LINE_BYTES);
             int length = FORMAT.call(line, (long) LINE_BYTES, format, arguments);
             if (length > 0) {
-                messages.append(line.getString(0));
+                MESSAGES.get().append(line.getString(0));
             }
             return length;
         } catch (Throwable t) {
@@ -59,27 +58,14 @@ public final class Libbpf {
         }
     }
 
-    /** Captures the messages that libbpf logs on this thread between {@code start} and {@code stop}. */
-    public static final class Log {
-
-        private final StringBuilder outer = MESSAGES.get();
-        private final StringBuilder messages = new StringBuilder();
-
-        public static Log start() {
-            Log log = new Log();
-            MESSAGES.set(log.messages);
-            return log;
-        }
-
-        public String stop() {
-            MESSAGES.set(outer);
-            return messages.toString();
-        }
+    /** Runs a call, and appends to {@code log} the messages that libbpf logs on this thread meanwhile. */
+    public static <T> T captureLog(StringBuilder log, ScopedValue.CallableOp<T, RuntimeException> call) {
+        return ScopedValue.where(MESSAGES, log).call(call);
     }
 
     /** Allocates one of libbpf's option structs, which all begin with their own size. */
-    public static MemorySegment options(Arena arena, int bytes) {
-        MemorySegment options = arena.allocate(bytes, 8);
+    public static MemorySegment options(int bytes) {
+        MemorySegment options = NativeFunction.struct(bytes);
         options.set(JAVA_LONG, 0, bytes);
         return options;
     }

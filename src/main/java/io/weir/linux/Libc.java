@@ -2,7 +2,6 @@ package io.weir.linux;
 
 import static io.weir.linux.NativeFunction.libc;
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -95,19 +94,16 @@ public final class Libc {
 
     /** Moves only the calling thread into a network namespace, with setns(2). */
     public static void enterNetworkNamespace(String path) {
-        try (Arena arena = Arena.ofConfined();
-                Descriptor file = new Descriptor(
-                        (int) OPEN.checkErrno("opening " + path, arena.allocateFrom(path), O_RDONLY_CLOEXEC))) {
+        try (Descriptor file = new Descriptor((int) OPEN.checkErrno("opening " + path, path, O_RDONLY_CLOEXEC))) {
             SETNS.checkErrno("entering the network namespace " + path, file.number(), CLONE_NEWNET);
         }
     }
 
     /** Identifies the calling thread's network namespace until the next boot. Needs Linux 5.14 or newer. */
     public static long networkNamespaceCookie() {
-        try (Descriptor socket = socket("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
-                Arena arena = Arena.ofConfined()) {
-            MemorySegment cookie = arena.allocate(JAVA_LONG);
-            MemorySegment size = arena.allocateFrom(JAVA_INT, Long.BYTES);
+        try (Descriptor socket = socket("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0)) {
+            MemorySegment cookie = NativeFunction.struct(Long.BYTES);
+            MemorySegment size = NativeFunction.ints(Long.BYTES);
             GETSOCKOPT.checkErrno(
                     "querying the network namespace", socket.number(), SOL_SOCKET, SO_NETNS_COOKIE, cookie, size);
             return cookie.get(JAVA_LONG, 0);
@@ -116,11 +112,9 @@ public final class Libc {
 
     /** The magic number of the file system that a path is in, or -errno. */
     public static long fileSystem(String path) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment result = arena.allocate(256, 8);
-            long error = STATFS.callErrno(arena.allocateFrom(path), result);
-            return error < 0 ? error : result.get(JAVA_LONG, 0);
-        }
+        MemorySegment result = NativeFunction.struct(256);
+        long error = STATFS.callErrno(path, result);
+        return error < 0 ? error : result.get(JAVA_LONG, 0);
     }
 
     public static Descriptor socket(String operation, int family, int type, int protocol) {
@@ -133,18 +127,14 @@ public final class Libc {
 
     /** Calls bind(2). {@code address} holds the bytes of a struct sockaddr. */
     public static void bind(String operation, Descriptor socket, byte[] address) {
-        try (Arena arena = Arena.ofConfined()) {
-            BIND.checkErrno(operation, socket.number(), arena.allocateFrom(JAVA_BYTE, address), address.length);
-        }
+        BIND.checkErrno(operation, socket.number(), MemorySegment.ofArray(address), address.length);
     }
 
     /** Sends a datagram. {@code to} is a struct sockaddr, or empty for the socket's default destination. */
     public static void send(String operation, Descriptor socket, byte[] data, int flags, byte[] to) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment address = to.length == 0 ? MemorySegment.NULL : arena.allocateFrom(JAVA_BYTE, to);
-            MemorySegment bytes = arena.allocateFrom(JAVA_BYTE, data);
-            SEND.checkErrno(operation, socket.number(), bytes, bytes.byteSize(), flags, address, to.length);
-        }
+        MemorySegment address = to.length == 0 ? MemorySegment.NULL : MemorySegment.ofArray(to);
+        MemorySegment bytes = MemorySegment.ofArray(data);
+        SEND.checkErrno(operation, socket.number(), bytes, bytes.byteSize(), flags, address, to.length);
     }
 
     /** @throws KernelException if the process does not exist, or this user may not signal it */
@@ -154,8 +144,6 @@ public final class Libc {
 
     /** Asks adjtimex(2) whether a service such as NTP synchronizes the clock. The call changes nothing. */
     public static boolean isClockSynchronised() {
-        try (Arena arena = Arena.ofConfined()) {
-            return (int) ADJTIMEX.checkErrno("reading the clock's state", arena.allocate(TIMEX_BYTES, 8)) != TIME_ERROR;
-        }
+        return (int) ADJTIMEX.checkErrno("reading the clock's state", NativeFunction.struct(TIMEX_BYTES)) != TIME_ERROR;
     }
 }

@@ -21,6 +21,9 @@ import java.util.Set;
  * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. Frequent callers
  * use {@link #hot} instead.
  *
+ * <p>A pointer argument may be a String or a heap segment. The function then gets a native copy that lasts only for
+ * the call, so it must not keep the pointer. A heap segment is copied back afterwards.
+ *
  * <p>All functions share one native signature, because generating the classes for forty signatures would take a fifth
  * of the startup time. One signature is enough on 64-bit Linux: each integer or pointer is passed in its own word, even
  * to a variadic function, and a C function ignores extra arguments.
@@ -47,6 +50,8 @@ public final class NativeFunction {
     private final MemorySegment address;
     private final MemoryLayout result;
     private final List<MemoryLayout> parameters;
+
+    private record Result(Object value, int errno) {}
 
     public NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
         if (parameters.length > WORDS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
@@ -83,9 +88,18 @@ public final class NativeFunction {
                 address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG));
     }
 
+    /** Allocates a zeroed, 8-byte aligned struct on the heap. */
+    public static MemorySegment struct(int bytes) {
+        return MemorySegment.ofArray(new long[Math.ceilDiv(bytes, Long.BYTES)]).asSlice(0, bytes);
+    }
+
+    public static MemorySegment ints(int... values) {
+        return MemorySegment.ofArray(values);
+    }
+
     /** Calls a libbpf function, and returns its non-negative result or -errno. */
     public int call(Object... arguments) {
-        return (int) invoke(arguments);
+        return (int) invoke(arguments).value();
     }
 
     public void run(Object... arguments) {
@@ -98,73 +112,70 @@ public final class NativeFunction {
 
     /** Calls a libbpf function. Returns -errno for an {@code expected} error, and throws for any other error. */
     public int checkExcept(Set<Integer> expected, String operation, Object... arguments) {
-        Libbpf.Log log = Libbpf.Log.start();
-        int result = call(arguments);
-        String messages = log.stop();
+        StringBuilder log = new StringBuilder();
+        int result = Libbpf.captureLog(log, () -> call(arguments));
         if (result < 0 && !expected.contains(-result)) {
-            throw new KernelException(operation, result, messages);
+            throw new KernelException(operation, result, log.toString());
         }
         return result;
     }
 
     /** Calls a function that sets errno. Throws a {@link KernelException} on a NULL or negative result. */
     public Object checkErrno(String operation, Object... arguments) {
-        Libbpf.Log log = Libbpf.Log.start();
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            Object result = invoke(state, arguments);
-            String messages = log.stop();
-            if (isFailure(result)) {
-                throw new KernelException(operation, state.get(JAVA_INT, ERRNO), messages);
-            }
-            return result;
+        StringBuilder log = new StringBuilder();
+        Result result = Libbpf.captureLog(log, () -> invoke(arguments));
+        if (isFailure(result.value())) {
+            throw new KernelException(operation, result.errno(), log.toString());
         }
+        return result.value();
     }
 
     /** Calls a libc function, and returns its result or -errno. */
     public long callErrno(Object... arguments) {
+        Result result = invoke(arguments);
+        return isFailure(result.value()) ? -result.errno() : ((Number) result.value()).longValue();
+    }
+
+    private Result invoke(Object[] arguments) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(STATE);
-            long result = ((Number) invoke(state, arguments)).longValue();
-            return result < 0 ? -state.get(JAVA_INT, ERRNO) : result;
-        }
-    }
-
-    private Object invoke(Object[] arguments) {
-        try (Arena arena = Arena.ofConfined()) {
-            return invoke(arena.allocate(STATE), arguments);
-        }
-    }
-
-    private Object invoke(MemorySegment state, Object[] arguments) {
-        long returned;
-        try {
-            MemorySegment[] words = words(arguments);
-            returned = (long) CALL.invokeExact(
+            MemorySegment[] words = words(arguments, arena);
+            long returned = (long) CALL.invokeExact(
                     address, state, words[0], words[1], words[2], words[3], words[4], words[5], words[6]);
+            for (int i = 0; i < arguments.length; i++) {
+                if (arguments[i] instanceof MemorySegment memory && !memory.isNative()) {
+                    memory.copyFrom(words[i]);
+                }
+            }
+            return new Result(decode(returned), state.get(JAVA_INT, ERRNO));
         } catch (Throwable t) {
             throw failed(name, t);
         }
+    }
+
+    private Object decode(long returned) {
         if (result instanceof ValueLayout.OfInt) {
             return (int) returned; // for an int result, the upper 32 bits of the register are undefined
         }
         return result instanceof AddressLayout ? MemorySegment.ofAddress(returned) : returned;
     }
 
-    private MemorySegment[] words(Object[] arguments) {
+    private MemorySegment[] words(Object[] arguments, Arena arena) {
         if (arguments.length != parameters.size()) {
             throw new IllegalArgumentException("it takes " + parameters.size() + " arguments, not " + arguments.length);
         }
         MemorySegment[] words = new MemorySegment[WORDS];
         for (int i = 0; i < WORDS; i++) {
-            words[i] = i < arguments.length ? word(parameters.get(i), arguments[i]) : MemorySegment.NULL;
+            words[i] = i < arguments.length ? word(parameters.get(i), arguments[i], arena) : MemorySegment.NULL;
         }
         return words;
     }
 
-    private static MemorySegment word(MemoryLayout parameter, Object argument) {
+    private static MemorySegment word(MemoryLayout parameter, Object argument, Arena arena) {
         if (parameter instanceof AddressLayout) {
-            return (MemorySegment) argument;
+            return argument instanceof String text
+                    ? arena.allocateFrom(text)
+                    : offHeap((MemorySegment) argument, arena);
         }
         if (parameter instanceof ValueLayout.OfBoolean) {
             return MemorySegment.ofAddress((boolean) argument ? 1 : 0);
@@ -173,6 +184,10 @@ public final class NativeFunction {
             return MemorySegment.ofAddress(number);
         }
         return MemorySegment.ofAddress((int) argument);
+    }
+
+    public static MemorySegment offHeap(MemorySegment memory, Arena arena) {
+        return memory.isNative() ? memory : arena.allocate(memory.byteSize(), 8).copyFrom(memory);
     }
 
     /** Wraps an exception from a native call. C code cannot throw, so the function's Java declaration must be wrong. */

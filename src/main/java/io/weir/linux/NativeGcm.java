@@ -38,11 +38,9 @@ public final class NativeGcm {
 
     private NativeGcm(SymbolLookup library) {
         new NativeFunction(library, "OPENSSL_init_crypto", JAVA_INT, JAVA_LONG, ADDRESS).run(NO_ATEXIT, NULL);
-        try (Arena arena = Arena.ofConfined()) {
-            this.cipher =
-                    (MemorySegment) new NativeFunction(library, "EVP_CIPHER_fetch", ADDRESS, ADDRESS, ADDRESS, ADDRESS)
-                            .checkErrno("finding AES-256-GCM", NULL, arena.allocateFrom("AES-256-GCM"), NULL);
-        }
+        this.cipher =
+                (MemorySegment) new NativeFunction(library, "EVP_CIPHER_fetch", ADDRESS, ADDRESS, ADDRESS, ADDRESS)
+                        .checkErrno("finding AES-256-GCM", NULL, "AES-256-GCM", NULL);
         this.create = new NativeFunction(library, "EVP_CIPHER_CTX_new", ADDRESS);
         this.init =
                 new NativeFunction(library, "EVP_CipherInit", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, JAVA_INT);

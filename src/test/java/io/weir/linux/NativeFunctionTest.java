@@ -6,6 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.linux.bpf.BpfObject;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,19 @@ class NativeFunctionTest {
             format.call(text, 64L, arena.allocateFrom("%d %ld %s %d"), -1, 1L << 40, arena.allocateFrom("six"), -7);
             assertThat(text.getString(0)).isEqualTo("-1 1099511627776 six -7");
         }
+    }
+
+    @Test
+    void strings_and_heap_segments_are_copied_to_the_function_and_heap_segments_are_copied_back() {
+        MemorySegment text = NativeFunction.struct(7);
+        NativeFunction.libc("strcpy", ADDRESS, ADDRESS, ADDRESS).run(text, "123456");
+        assertThat(text.getString(0)).isEqualTo("123456");
+        assertThat(ATOI.call(text)).isEqualTo(123456);
+    }
+
+    @Test
+    void a_failed_libbpf_call_reports_the_log_of_libbpf() {
+        assertThatThrownBy(() -> BpfObject.open("junk", new byte[100])).hasMessageContaining("libbpf: ");
     }
 
     @Test

@@ -7,10 +7,10 @@ import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -71,10 +71,7 @@ public final class BpfLink extends BpfHandle {
 
     /** Whether the kernel supports this attach type. Querying the attached programs fails for an unknown type. */
     static boolean hasAttachType(int type) {
-        try (Arena arena = Arena.ofConfined()) {
-            return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, arena.allocate(JAVA_INT))
-                    == 0;
-        }
+        return QUERY.call(LOOPBACK_INDEX, type, 0, MemorySegment.NULL, MemorySegment.NULL, NativeFunction.ints(0)) == 0;
     }
 
     private static int tcxType(TcDirection direction) {
@@ -82,10 +79,8 @@ public final class BpfLink extends BpfHandle {
     }
 
     public static BpfLink rawTracepoint(BpfProgram program, String tracepoint) {
-        try (Arena arena = Arena.ofConfined()) {
-            return new BpfLink(RAW_TRACEPOINT.check(
-                    "attaching to the tracepoint " + tracepoint, arena.allocateFrom(tracepoint), program.descriptor()));
-        }
+        return new BpfLink(
+                RAW_TRACEPOINT.check("attaching to the tracepoint " + tracepoint, tracepoint, program.descriptor()));
     }
 
     public static BpfLink open(Path pin) {
@@ -114,11 +109,9 @@ public final class BpfLink extends BpfHandle {
 
     private static BpfLink create(String hook, BpfProgram program, int interfaceIndex, int type, int flags) {
         String operation = "attaching " + hook + " to interface " + interfaceIndex;
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
-            options.set(JAVA_INT, FLAGS, flags);
-            return new BpfLink(CREATE.check(operation, program.descriptor(), interfaceIndex, type, options));
-        }
+        MemorySegment options = Libbpf.options(OPTIONS_BYTES);
+        options.set(JAVA_INT, FLAGS, flags);
+        return new BpfLink(CREATE.check(operation, program.descriptor(), interfaceIndex, type, options));
     }
 
     /** Lists the id and name of each TCX program that runs before the program {@code id}, in execution order. */
@@ -134,16 +127,13 @@ public final class BpfLink extends BpfHandle {
     }
 
     private static int[] tcxPrograms(int interfaceIndex, TcDirection direction) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment ids = arena.allocate(JAVA_INT, MAX_PROGRAMS);
-            MemorySegment count = arena.allocateFrom(JAVA_INT, MAX_PROGRAMS);
-            int result = QUERY.call(interfaceIndex, tcxType(direction), 0, MemorySegment.NULL, ids, count);
-            // ENOSPC means that there are more programs; the kernel still returns those that fit.
-            return result < 0 && result != -Errno.ENOSPC
-                    ? new int[0]
-                    : ids.asSlice(0, 4L * Math.min(MAX_PROGRAMS, count.get(JAVA_INT, 0)))
-                            .toArray(JAVA_INT);
-        }
+        int[] ids = new int[MAX_PROGRAMS];
+        MemorySegment count = NativeFunction.ints(MAX_PROGRAMS);
+        int result = QUERY.call(
+                interfaceIndex, tcxType(direction), 0, MemorySegment.NULL, MemorySegment.ofArray(ids), count);
+        // ENOSPC means that there are more programs; the kernel still returns those that fit.
+        boolean hasFailed = result < 0 && result != -Errno.ENOSPC;
+        return hasFailed ? new int[0] : Arrays.copyOf(ids, Math.min(MAX_PROGRAMS, count.get(JAVA_INT, 0)));
     }
 
     private static String programName(int program) {

@@ -71,13 +71,10 @@ public final class BpfMap extends BpfHandle {
      * size that the outer map declares for its inner maps.
      */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, 32); // struct bpf_map_create_opts, leading fields only
-            options.set(JAVA_INT, 28, INNER_FLAGS);
-            MemorySegment text = arena.allocateFrom(name);
-            return new BpfMap(CREATE.check(
-                    "creating map " + name, MapInfo.ARRAY, text, Integer.BYTES, valueSize, entries, options));
-        }
+        MemorySegment options = Libbpf.options(32); // struct bpf_map_create_opts, leading fields only
+        options.set(JAVA_INT, 28, INNER_FLAGS);
+        return new BpfMap(
+                CREATE.check("creating map " + name, MapInfo.ARRAY, name, Integer.BYTES, valueSize, entries, options));
     }
 
     public MapInfo info() {
@@ -140,7 +137,7 @@ public final class BpfMap extends BpfHandle {
     public MemorySegment get(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(roundUp(valueSize), 8);
-            lookup(offHeap(key, arena), value);
+            lookup(NativeFunction.offHeap(key, arena), value);
             return MemorySegment.ofArray(value.toArray(JAVA_LONG)).asSlice(0, valueSize);
         }
     }
@@ -152,7 +149,7 @@ public final class BpfMap extends BpfHandle {
     /** Creates or replaces an entry. The key and the value may be on the heap. */
     public void put(MemorySegment key, MemorySegment value) {
         try (Arena arena = Arena.ofConfined()) {
-            update(offHeap(key, arena), offHeap(value, arena));
+            update(NativeFunction.offHeap(key, arena), NativeFunction.offHeap(value, arena));
         }
     }
 
@@ -163,7 +160,7 @@ public final class BpfMap extends BpfHandle {
     /** Deletes a key, if it exists. The key may be on the heap. */
     public void remove(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
-            delete(offHeap(key, arena));
+            delete(NativeFunction.offHeap(key, arena));
         }
     }
 
@@ -206,10 +203,6 @@ public final class BpfMap extends BpfHandle {
 
     public static MemorySegment word(int number) {
         return MemorySegment.ofArray(new int[] {number});
-    }
-
-    private static MemorySegment offHeap(MemorySegment memory, Arena arena) {
-        return arena.allocate(memory.byteSize(), 8).copyFrom(memory);
     }
 
     public boolean delete(MemorySegment key) {
@@ -276,16 +269,14 @@ public final class BpfMap extends BpfHandle {
 
     /** Writes {@code count} entries in one batch. {@code keys} and {@code values} are packed arrays. */
     public void updateAll(MemorySegment keys, MemorySegment values, int count) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, 24); // 24 is the size of struct bpf_map_batch_opts
-            int result = UPDATE_BATCH.call(descriptor(), keys, values, arena.allocateFrom(JAVA_INT, count), options);
-            if (MapSlices.isUnsupported(result)) {
-                for (int i = 0; i < count; i++) {
-                    update(MapSlices.slice(keys, i, keySize()), MapSlices.slice(values, i, valueSize));
-                }
-            } else if (result < 0) {
-                throw failed("writing " + count + " entries of", result);
+        MemorySegment options = Libbpf.options(24); // 24 is the size of struct bpf_map_batch_opts
+        int result = UPDATE_BATCH.call(descriptor(), keys, values, NativeFunction.ints(count), options);
+        if (MapSlices.isUnsupported(result)) {
+            for (int i = 0; i < count; i++) {
+                update(MapSlices.slice(keys, i, keySize()), MapSlices.slice(values, i, valueSize));
             }
+        } else if (result < 0) {
+            throw failed("writing " + count + " entries of", result);
         }
     }
 

@@ -51,7 +51,7 @@ public final class BpfObject implements AutoCloseable {
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
         log.set(JAVA_BYTE, 0, (byte) 0);
-        MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
+        MemorySegment options = Libbpf.options(OPTIONS_BYTES);
         options.set(ADDRESS, OBJECT_NAME, arena.allocateFrom(name));
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
@@ -117,9 +117,8 @@ public final class BpfObject implements AutoCloseable {
      * @throws KernelException with the verifier's output if the kernel refuses
      */
     public void load() {
-        Libbpf.Log libbpfLog = Libbpf.Log.start();
-        int result = LOAD.call(object);
-        String output = libbpfLog.stop();
+        StringBuilder output = new StringBuilder();
+        int result = Libbpf.captureLog(output, () -> LOAD.call(object));
         if (result < 0) {
             String verifierLog = log.getString(0, StandardCharsets.ISO_8859_1);
             throw new KernelException("loading the BPF object " + name, result, output + "\n" + verifierLog);

@@ -2,8 +2,8 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -43,7 +43,8 @@ public final class BpfProgram extends BpfHandle {
     /** Runs this TC program once with BPF_PROG_TEST_RUN on a dummy packet, and returns the program's return value. */
     public int run() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
+            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8); // off the heap, to save two copies per run
+            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
             options.set(ADDRESS, DATA_IN, arena.allocate(PACKET_BYTES, 8));
             options.set(JAVA_INT, DATA_SIZE_IN, PACKET_BYTES);
             RUN.check("running a program", descriptor(), options);

@@ -1,9 +1,9 @@
 package io.weir.linux.bpf;
 
+import static io.weir.linux.NativeFunction.struct;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
 import io.weir.linux.bpf.BpfProgram.ProgramInfo;
@@ -27,7 +27,7 @@ final class KernelInfo {
     private KernelInfo() {}
 
     static MapInfo map(int descriptor) {
-        MemorySegment info = get("reading a map's properties", descriptor, MAP_BYTES);
+        MemorySegment info = get("reading a map's properties", descriptor, struct(MAP_BYTES));
         return new MapInfo(
                 info.get(JAVA_INT, 0),
                 info.get(JAVA_INT, 4),
@@ -42,12 +42,12 @@ final class KernelInfo {
     }
 
     static ProgramInfo program(int descriptor) {
-        MemorySegment info = get("reading a program's properties", descriptor, PROGRAM_BYTES);
+        MemorySegment info = get("reading a program's properties", descriptor, struct(PROGRAM_BYTES));
         return new ProgramInfo(info.get(JAVA_INT, 4), name(info, 64));
     }
 
     static LinkInfo link(int descriptor) {
-        MemorySegment info = get("reading a link's properties", descriptor, LINK_BYTES);
+        MemorySegment info = get("reading a link's properties", descriptor, struct(LINK_BYTES));
         return new LinkInfo(
                 info.get(JAVA_INT, 0),
                 info.get(JAVA_INT, 4),
@@ -58,26 +58,20 @@ final class KernelInfo {
 
     static byte[] btf(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            int size = get("reading the size of BTF data", descriptor, 32).get(JAVA_INT, 8);
+            int size =
+                    get("reading the size of BTF data", descriptor, struct(32)).get(JAVA_INT, 8);
             MemorySegment types = arena.allocate(size, 8);
-            MemorySegment info = arena.allocate(32, 8);
+            MemorySegment info = struct(32);
             info.set(ADDRESS, 0, types);
             info.set(JAVA_INT, 8, size);
-            get("reading BTF data", descriptor, info, arena);
+            get("reading BTF data", descriptor, info);
             return types.toArray(JAVA_BYTE);
         }
     }
 
-    /** Returns a heap copy of an object's info struct, whose size must be a multiple of 8 bytes. */
-    static MemorySegment get(String operation, int descriptor, int bytes) {
-        try (Arena arena = Arena.ofConfined()) {
-            return MemorySegment.ofArray(
-                    get(operation, descriptor, arena.allocate(bytes, 8), arena).toArray(JAVA_LONG));
-        }
-    }
-
-    static MemorySegment get(String operation, int descriptor, MemorySegment info, Arena arena) {
-        GET.check(operation, descriptor, info, arena.allocateFrom(JAVA_INT, (int) info.byteSize()));
+    /** Fills {@code info} with the properties of an object, and returns it. */
+    static MemorySegment get(String operation, int descriptor, MemorySegment info) {
+        GET.check(operation, descriptor, info, NativeFunction.ints((int) info.byteSize()));
         return info;
     }
 

@@ -7,7 +7,6 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Errno;
 import io.weir.linux.NativeFunction;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
@@ -78,19 +77,15 @@ public final class KernelProbes {
             return false;
         }
         try (BpfProgram _ = new BpfProgram(descriptor)) {
-            MemorySegment info = KernelInfo.get("reading a program's size", descriptor, KernelInfo.PROGRAM_BYTES);
-            return info.get(JAVA_INT, JITED_BYTES) > 0;
+            MemorySegment info = NativeFunction.struct(KernelInfo.PROGRAM_BYTES);
+            return KernelInfo.get("reading a program's size", descriptor, info).get(JAVA_INT, JITED_BYTES) > 0;
         }
     }
 
     /** Returns the loaded program's descriptor, or -errno. */
     private static int load(long... instructions) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment license = arena.allocateFrom("GPL");
-            MemorySegment code = arena.allocateFrom(JAVA_LONG, instructions);
-            long length = instructions.length;
-            return LOAD.call(TC_PROGRAM, MemorySegment.NULL, license, code, length, MemorySegment.NULL);
-        }
+        MemorySegment code = MemorySegment.ofArray(instructions);
+        return LOAD.call(TC_PROGRAM, MemorySegment.NULL, "GPL", code, (long) instructions.length, MemorySegment.NULL);
     }
 
     /** Encodes a struct bpf_insn for a little-endian host. The source register is r0. */

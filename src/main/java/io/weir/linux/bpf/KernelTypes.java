@@ -9,7 +9,6 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.KernelException;
 import io.weir.linux.NativeFunction;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
@@ -30,12 +29,12 @@ public final class KernelTypes {
     private KernelTypes() {}
 
     private static Optional<String> extract() {
-        try (Arena arena = Arena.ofConfined()) {
+        try {
             Object kernel = libbpfPointer("btf__load_vmlinux_btf").checkErrno("reading the kernel's BTF");
             Object copy = libbpfPointer("btf__new_empty").checkErrno("creating BTF");
             try {
-                copyTypes(kernel, copy, arena);
-                return Optional.of(write(copy, arena));
+                copyTypes(kernel, copy);
+                return Optional.of(write(copy));
             } finally {
                 List.of(kernel, copy).forEach(libbpfInt("btf__free", ADDRESS)::run);
             }
@@ -44,23 +43,22 @@ public final class KernelTypes {
         }
     }
 
-    private static void copyTypes(Object kernel, Object copy, Arena arena) {
+    private static void copyTypes(Object kernel, Object copy) {
         NativeFunction find = libbpfInt("btf__find_by_name_kind", ADDRESS, ADDRESS, JAVA_INT);
-        int id = find.check("finding " + HELPER_IDS, kernel, arena.allocateFrom(HELPER_IDS), BtfType.ENUM);
+        int id = find.check("finding " + HELPER_IDS, kernel, HELPER_IDS, BtfType.ENUM);
         Object helpers = libbpfPointer("btf__type_by_id", ADDRESS, JAVA_INT).checkErrno("reading a type", kernel, id);
         libbpfInt("btf__add_type", ADDRESS, ADDRESS, ADDRESS).check("copying a type", copy, kernel, helpers);
-        MemorySegment name = arena.allocateFrom(X86_ONLY);
-        if (find.call(kernel, name, BtfType.STRUCT) > 0) {
+        if (find.call(kernel, X86_ONLY, BtfType.STRUCT) > 0) {
             // Add the struct without its fields, because the BPF code checks only whether the struct exists.
-            libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, name, 0);
+            libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, X86_ONLY, 0);
         }
     }
 
-    private static String write(Object btf, Arena arena) {
-        MemorySegment size = arena.allocate(JAVA_INT);
+    private static String write(Object btf) {
+        MemorySegment size = NativeFunction.ints(0);
         Object bytes = libbpfPointer("btf__raw_data", ADDRESS, ADDRESS).checkErrno("encoding BTF", btf, size);
         Object file = NativeFunction.libc("memfd_create", JAVA_INT, ADDRESS, JAVA_INT)
-                .checkErrno("creating a file in memory", arena.allocateFrom("btf"), MFD_CLOEXEC);
+                .checkErrno("creating a file in memory", "btf", MFD_CLOEXEC);
         NativeFunction.libc("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG)
                 .checkErrno("writing BTF", file, bytes, (long) size.get(JAVA_INT, 0));
         return "/proc/self/fd/" + file;

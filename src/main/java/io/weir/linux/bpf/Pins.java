@@ -7,7 +7,6 @@ import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.nio.file.Path;
 
 /** Pins maps, programs and links in a BPF file system, so that they outlive the process. */
@@ -42,14 +41,10 @@ public final class Pins {
     }
 
     static void pin(int descriptor, Path path) {
-        try (Arena arena = Arena.ofConfined()) {
-            PIN.check("pinning to " + path, descriptor, arena.allocateFrom(path.toString()));
-        }
+        PIN.check("pinning to " + path, descriptor, path.toString());
     }
 
     static int open(Path path) {
-        try (Arena arena = Arena.ofConfined()) {
-            return GET.check("opening the pin " + path, arena.allocateFrom(path.toString()));
-        }
+        return GET.check("opening the pin " + path, path.toString());
     }
 }

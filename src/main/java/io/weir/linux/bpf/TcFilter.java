@@ -8,7 +8,6 @@ import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.net.NetlinkBody;
 import io.weir.linux.net.NetlinkSocket;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.OptionalInt;
@@ -61,10 +60,8 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
 
     /** Creates the clsact qdisc. Returns false if it already exists. */
     public static boolean createClsact(int interfaceIndex) {
-        try (Arena arena = Arena.ofConfined()) {
-            String operation = "creating the clsact qdisc on interface " + interfaceIndex;
-            return CREATE.checkExcept(Set.of(Errno.EEXIST), operation, hook(arena, interfaceIndex, BOTH)) == 0;
-        }
+        String operation = "creating the clsact qdisc on interface " + interfaceIndex;
+        return CREATE.checkExcept(Set.of(Errno.EEXIST), operation, hook(interfaceIndex, BOTH)) == 0;
     }
 
     public static boolean hasNone(int interfaceIndex, TcDirection direction) {
@@ -91,37 +88,29 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
 
     /** Removes the clsact qdisc with all its filters. */
     public static void destroyClsact(int interfaceIndex) {
-        try (Arena arena = Arena.ofConfined()) {
-            DESTROY.check("removing clsact from interface " + interfaceIndex, hook(arena, interfaceIndex, BOTH));
-        }
+        DESTROY.check("removing clsact from interface " + interfaceIndex, hook(interfaceIndex, BOTH));
     }
 
     public void attach(BpfProgram program) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = options(arena);
-            options.set(JAVA_INT, PROGRAM, program.descriptor());
-            options.set(JAVA_INT, FLAGS, REPLACE);
-            ATTACH.check("attaching " + this, hook(arena), options);
-        }
+        MemorySegment options = options();
+        options.set(JAVA_INT, PROGRAM, program.descriptor());
+        options.set(JAVA_INT, FLAGS, REPLACE);
+        ATTACH.check("attaching " + this, hook(), options);
     }
 
     /** The id of the filter's program; empty if the filter does not exist. */
     public OptionalInt query() {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = options(arena);
-            // All these errors mean that the filter does not exist. EINVAL occurs without a clsact qdisc. EOPNOTSUPP
-            // occurs if the qdisc has a shared filter block, or if the kernel lacks TC filters.
-            Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV, Errno.EOPNOTSUPP);
-            int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
-            return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
-        }
+        MemorySegment options = options();
+        // All these errors mean that the filter does not exist. EINVAL occurs without a clsact qdisc. EOPNOTSUPP
+        // occurs if the qdisc has a shared filter block, or if the kernel lacks TC filters.
+        Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV, Errno.EOPNOTSUPP);
+        int result = QUERY.checkExcept(absent, "querying " + this, hook(), options);
+        return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
     }
 
     public void detach() {
         if (query().isPresent()) {
-            try (Arena arena = Arena.ofConfined()) {
-                DETACH.check("detaching " + this, hook(arena), options(arena));
-            }
+            DETACH.check("detaching " + this, hook(), options());
         }
     }
 
@@ -130,19 +119,19 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         return "TC " + direction.text() + " of interface " + interfaceIndex + " at priority " + priority;
     }
 
-    private MemorySegment options(Arena arena) {
-        MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
+    private MemorySegment options() {
+        MemorySegment options = Libbpf.options(OPTIONS_BYTES);
         options.set(JAVA_INT, HANDLE, handle);
         options.set(JAVA_INT, PRIORITY, priority);
         return options;
     }
 
-    private MemorySegment hook(Arena arena) {
-        return hook(arena, interfaceIndex, direction == TcDirection.INGRESS ? INGRESS : EGRESS);
+    private MemorySegment hook() {
+        return hook(interfaceIndex, direction == TcDirection.INGRESS ? INGRESS : EGRESS);
     }
 
-    private static MemorySegment hook(Arena arena, int interfaceIndex, int point) {
-        MemorySegment hook = Libbpf.options(arena, HOOK_BYTES);
+    private static MemorySegment hook(int interfaceIndex, int point) {
+        MemorySegment hook = Libbpf.options(HOOK_BYTES);
         hook.set(JAVA_INT, HOOK_INTERFACE, interfaceIndex);
         hook.set(JAVA_INT, HOOK_POINT, point);
         return hook;

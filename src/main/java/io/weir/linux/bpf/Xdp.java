@@ -6,7 +6,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Locale;
 import java.util.Optional;
@@ -46,17 +45,15 @@ public final class Xdp {
 
     /** Returns the XDP program that is attached to an interface, even if another process attached it. */
     public static Optional<Attached> query(int interfaceIndex) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
-            QUERY.check("querying XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
-            int mode = options.get(JAVA_BYTE, ATTACH_MODE);
-            return switch (mode) {
-                case 0 -> Optional.empty();
-                case 2 -> Optional.of(new Attached(programId(options, GENERIC_PROGRAM_ID), Mode.GENERIC));
-                case 3 -> Optional.of(new Attached(programId(options, HARDWARE_PROGRAM_ID), Mode.NATIVE));
-                default -> Optional.of(new Attached(programId(options, DRIVER_PROGRAM_ID), Mode.NATIVE));
-            };
-        }
+        MemorySegment options = Libbpf.options(OPTIONS_BYTES);
+        QUERY.check("querying XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
+        int mode = options.get(JAVA_BYTE, ATTACH_MODE);
+        return switch (mode) {
+            case 0 -> Optional.empty();
+            case 2 -> Optional.of(new Attached(programId(options, GENERIC_PROGRAM_ID), Mode.GENERIC));
+            case 3 -> Optional.of(new Attached(programId(options, HARDWARE_PROGRAM_ID), Mode.NATIVE));
+            default -> Optional.of(new Attached(programId(options, DRIVER_PROGRAM_ID), Mode.NATIVE));
+        };
     }
 
     private static int programId(MemorySegment options, int offset) {

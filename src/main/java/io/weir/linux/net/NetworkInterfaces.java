@@ -43,10 +43,8 @@ public final class NetworkInterfaces {
     private NetworkInterfaces() {}
 
     public static OptionalInt index(String name) {
-        try (Arena arena = Arena.ofConfined()) {
-            long index = TO_INDEX.callErrno(arena.allocateFrom(name));
-            return index > 0 ? OptionalInt.of((int) index) : OptionalInt.empty();
-        }
+        long index = TO_INDEX.callErrno(name);
+        return index > 0 ? OptionalInt.of((int) index) : OptionalInt.empty();
     }
 
     public static Optional<String> name(int index) {

@@ -93,19 +93,17 @@ public final class PacketTap implements AutoCloseable {
 
     /** Returns the next packet; empty after the timeout, or if a signal interrupts the wait. */
     public Optional<Arrival> next(Duration timeout) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment pollFd = arena.allocateFrom(JAVA_INT, socket.number(), Libc.POLLIN); // struct pollfd
-            if (Libc.POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
-                return Optional.empty();
-            }
-            MemorySegment head = arena.allocate(HEAD_BYTES);
-            MemorySegment from = arena.allocate(SOCKADDR_LL_BYTES, 4);
-            MemorySegment fromSize = arena.allocateFrom(JAVA_INT, SOCKADDR_LL_BYTES);
-            long bytes = (long)
-                    RECEIVE.checkErrno("reading a packet", socket.number(), head, head.byteSize(), 0, from, fromSize);
-            byte[] captured = head.asSlice(0, bytes).toArray(JAVA_BYTE);
-            return Optional.of(new Arrival(from.get(JAVA_INT, 4), ByteBuffer.wrap(captured)));
+        MemorySegment pollFd = NativeFunction.ints(socket.number(), Libc.POLLIN); // struct pollfd
+        if (Libc.POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
+            return Optional.empty();
         }
+        MemorySegment head = NativeFunction.struct(HEAD_BYTES);
+        MemorySegment from = NativeFunction.struct(SOCKADDR_LL_BYTES);
+        MemorySegment fromSize = NativeFunction.ints(SOCKADDR_LL_BYTES);
+        long bytes = (long)
+                RECEIVE.checkErrno("reading a packet", socket.number(), head, head.byteSize(), 0, from, fromSize);
+        byte[] captured = head.asSlice(0, bytes).toArray(JAVA_BYTE);
+        return Optional.of(new Arrival(from.get(JAVA_INT, 4), ByteBuffer.wrap(captured)));
     }
 
     @Override

@@ -23,13 +23,16 @@ public final class MapIds {
     public static int[] usedBy(BpfProgram program) {
         int descriptor = program.descriptor();
         try (Arena arena = Arena.ofConfined()) {
-            int count = KernelInfo.get("reading a program's properties", descriptor, KernelInfo.PROGRAM_BYTES)
+            int count = KernelInfo.get(
+                            "reading a program's properties",
+                            descriptor,
+                            NativeFunction.struct(KernelInfo.PROGRAM_BYTES))
                     .get(JAVA_INT, 52);
             MemorySegment ids = arena.allocate(JAVA_INT, Math.max(1, count));
             MemorySegment info = arena.allocate(KernelInfo.PROGRAM_BYTES, 8);
             info.set(JAVA_INT, 52, count);
             info.set(ADDRESS, 56, ids);
-            KernelInfo.get("reading which maps a program uses", descriptor, info, arena);
+            KernelInfo.get("reading which maps a program uses", descriptor, info);
             return ids.asSlice(0, 4L * count).toArray(JAVA_INT);
         }
     }
