@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.attach.Detach;
-import io.weir.dataplane.maps.GuardTables;
 import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.DataplaneException;
@@ -29,6 +29,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -189,9 +190,11 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     private Set<IpAddress> protectedHosts() {
         Path maps = pins.resolve(AbiCheck.hash());
-        try (BpfMap hosts = BpfMap.open(maps.resolve(MapShape.TARGET_HOSTS));
-                BpfMap links = BpfMap.open(maps.resolve(MapShape.CLIENT_LINKS))) {
-            return new GuardTables(hosts, links).hosts();
+        try (BpfMap hosts = BpfMap.open(maps.resolve(MapShape.TARGET_HOSTS))) {
+            Set<IpAddress> found = new HashSet<>();
+            hosts.forEach(
+                    (key, _) -> found.add(Addresses.read(key, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY)));
+            return found;
         }
     }
 

@@ -114,8 +114,8 @@ class TrafficTest {
                 assertThat(flow.idle()).isLessThan(Duration.ofSeconds(60));
                 Counters.TargetCounts counts = dataplane.counters().target(1);
                 assertThat(counts.open()).isEqualTo(1).isEqualTo(dataplane.flowsOn(1));
-                assertThat(counts.syns()).isEqualTo(1);
-                assertThat(counts.handshakes()).isEqualTo(1);
+                assertThat(counts.tally().syns()).isEqualTo(1);
+                assertThat(counts.tally().handshakes()).isEqualTo(1);
                 assertThat(counts.packetsToTarget()).isGreaterThanOrEqualTo(3);
                 assertThat(dataplane.counters().connections())
                         .isEqualTo(Map.of(new DataPathCounts.Place(1, 1), new DataPathCounts.Connections(1, 1)));

@@ -62,23 +62,21 @@ public final class AbiCheck {
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {
-            types.struct(name)
-                    .map(Layout::of)
-                    .ifPresent(layout -> descriptions.put("struct " + name, describe(layout)));
+            types.struct(name).ifPresent(struct -> descriptions.put("struct " + name, describe(struct)));
             types.enumeration(name).ifPresent(values -> descriptions.put("enum " + name, name + values));
         }
         types.maps().forEach(map -> descriptions.put("map " + map.name(), describe(map)));
         return descriptions;
     }
 
-    private static String describe(Layout layout) {
-        return layout.name()
-                + layout.size()
-                + layout.fields().stream().map(AbiCheck::describe).collect(Collectors.joining());
+    private static String describe(Btf.Struct struct) {
+        return struct.name()
+                + struct.size()
+                + struct.fields().stream().map(AbiCheck::describe).collect(Collectors.joining());
     }
 
-    private static String describe(Field field) {
-        return "Field[name=" + field.name() + ", offset=" + field.offset() + ", width=" + field.width() + ", count="
+    private static String describe(Btf.Field field) {
+        return "Field[name=" + field.name() + ", offset=" + field.offset() + ", width=" + field.size() + ", count="
                 + field.count() + ", bigEndian=" + field.bigEndian() + "]";
     }
 

@@ -7,16 +7,15 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.XdpFeatures;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * This host's interfaces and how they are stacked (VLAN devices, bonds, bridges).
@@ -58,14 +57,12 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     private static final String TUN = "tun";
 
     public static HostLinks read() {
-        return of(NetworkLink.all(), HostLinks::redirectSupport, link -> NetworkInterfaces.takesTagsOff(link.name()));
+        List<NetworkLink> all = NetworkLink.all();
+        return of(all, redirectSupport(all), link -> NetworkInterfaces.takesTagsOff(link.name()));
     }
 
     /** @param stripsTags whether a NIC strips VLAN tags; called only for interfaces that have VLAN devices */
-    static HostLinks of(
-            List<NetworkLink> all,
-            Function<List<NetworkLink>, Map<Integer, XdpFeatures>> features,
-            Predicate<NetworkLink> stripsTags) {
+    static HostLinks of(List<NetworkLink> all, Map<Integer, XdpFeatures> features, Predicate<NetworkLink> stripsTags) {
         Map<Integer, NetworkLink> links = new LinkedHashMap<>();
         all.forEach(link -> links.put(link.index(), link));
         Set<Integer> tagged = all.stream()
@@ -79,7 +76,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .filter(stripsTags)
                 .map(NetworkLink::index)
                 .collect(Collectors.toSet());
-        return new HostLinks(links, features.apply(all), untagging);
+        return new HostLinks(links, features, untagging);
     }
 
     public Optional<NetworkLink> named(String name) {
@@ -127,22 +124,14 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();
         for (NetworkLink link : links.values()) {
-            addLocalMacs(link.index(), link, localMacs, new HashSet<>());
+            Stream.concat(Stream.of(link), above(link).stream())
+                    .filter(owner -> owner.hardwareType() == NetworkInterfaces.ARPHRD_ETHER)
+                    .forEach(owner -> {
+                        localMacs.add(Abi.localMacKey(link.index(), owner.mac()));
+                        localMacs.add(Abi.localMacKey(0, owner.mac()));
+                    });
         }
         return localMacs;
-    }
-
-    private void addLocalMacs(int at, NetworkLink link, Set<Long> localMacs, Set<Integer> seen) {
-        if (!seen.add(link.index())) {
-            return;
-        }
-        if (link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER) {
-            localMacs.add(Abi.localMacKey(at, link.mac()));
-            localMacs.add(Abi.localMacKey(0, link.mac()));
-        }
-        links.values().stream()
-                .filter(upper -> upper.standsOn(link))
-                .forEach(upper -> addLocalMacs(at, upper, localMacs, seen));
     }
 
     /**

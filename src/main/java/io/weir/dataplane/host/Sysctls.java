@@ -82,14 +82,11 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     private static List<HostRecord.Entry> readIpv6Forwarding() {
-        List<HostRecord.Entry> before = new ArrayList<>();
-        before.add(entry(ALL_IPV6));
         try (Stream<Path> interfaces = Files.list(ROOT.resolve("ipv6/conf"))) {
-            interfaces
-                    .map(path -> "ipv6/conf/" + path.getFileName() + "/forwarding")
-                    .sorted()
-                    .forEach(path -> before.add(entry(path)));
-            return before;
+            Stream<String> paths = interfaces.map(path -> "ipv6/conf/" + path.getFileName() + "/forwarding");
+            return Stream.concat(Stream.of(ALL_IPV6), paths.sorted())
+                    .map(Sysctls::entry)
+                    .toList();
         } catch (IOException failed) {
             throw refused(ROOT, ALL_IPV6, failed);
         }

@@ -51,19 +51,11 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
             long bytesToClient,
             long connections,
             long open,
-            long syns,
-            long handshakes,
-            long handshakeResets,
-            long handshakeTimeouts,
-            long earlyResets) {
+            Tally tally) {
 
         Traffic traffic() {
             return new Traffic(
                     open, new Volume(packetsToTarget, bytesToTarget), new Volume(packetsToClient, bytesToClient));
-        }
-
-        public Tally tally() {
-            return new Tally(open, syns, handshakes, handshakeResets, handshakeTimeouts, earlyResets);
         }
     }
 
@@ -203,11 +195,13 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
                 sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
                 sum(map, value, TargetCounters.CONNECTIONS, 0),
                 Math.max(0, open),
-                sum(map, value, TargetCounters.SYNS, 0),
-                sum(map, value, TargetCounters.HANDSHAKES, 0),
-                sum(map, value, TargetCounters.HANDSHAKE_RESETS, 0),
-                sum(map, value, TargetCounters.HANDSHAKE_TIMEOUTS, 0),
-                sum(map, value, TargetCounters.EARLY_RESETS, 0));
+                new Tally(
+                        Math.max(0, open),
+                        sum(map, value, TargetCounters.SYNS, 0),
+                        sum(map, value, TargetCounters.HANDSHAKES, 0),
+                        sum(map, value, TargetCounters.HANDSHAKE_RESETS, 0),
+                        sum(map, value, TargetCounters.HANDSHAKE_TIMEOUTS, 0),
+                        sum(map, value, TargetCounters.EARLY_RESETS, 0)));
     }
 
     /** The number of a target's established and closing flows. */

@@ -6,7 +6,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -14,7 +13,7 @@ import java.util.Set;
  * The maps that stop clients from reaching targets directly: {@code target_hosts} has the targets' addresses, and
  * {@code client_links} has the interfaces on which packets to these addresses are dropped.
  */
-public final class GuardTables {
+final class GuardTables {
 
     private final BpfMap hosts;
     private final BpfMap links;
@@ -23,17 +22,15 @@ public final class GuardTables {
 
     private final Map<IpAddress, Integer> targetCounts = new HashMap<>();
 
-    public GuardTables(BpfMap hosts, BpfMap links) {
+    GuardTables(BpfMap hosts, BpfMap links) {
         this.hosts = hosts;
         this.links = links;
     }
 
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
-        hosts().stream()
-                .filter(address -> !targetCounts.containsKey(address))
-                .map(Addresses::ownAddress)
-                .forEach(hosts::remove);
+        hosts.removeIf(
+                (key, _) -> !targetCounts.containsKey(Addresses.read(key, OwnAddress.ADDRESS, OwnAddress.FAMILY)));
     }
 
     /** Updates the BPF map before the Java fields, so that a failed call can be retried. */
@@ -60,12 +57,6 @@ public final class GuardTables {
         }
         targetCounts.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
         targets.remove(index);
-    }
-
-    public Set<IpAddress> hosts() {
-        Set<IpAddress> found = new HashSet<>();
-        hosts.forEach((key, _) -> found.add(Addresses.read(key, OwnAddress.ADDRESS, OwnAddress.FAMILY)));
-        return found;
     }
 
     /** Returns the indices of the client-facing interfaces. */

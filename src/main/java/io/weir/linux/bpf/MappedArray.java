@@ -8,6 +8,7 @@ import io.weir.linux.Libc;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 
 /**
  * A BPF array map that is mapped into memory. The kernel pads each value to a multiple of 8 bytes ({@link #stride}).
@@ -42,10 +43,7 @@ public final class MappedArray implements AutoCloseable {
     }
 
     public MemorySegment value(int index) {
-        if (index < 0 || index >= entries) {
-            throw new IndexOutOfBoundsException("index " + index + " of an array of " + entries);
-        }
-        return memory.asSlice((long) index * stride, stride);
+        return memory.asSlice((long) Objects.checkIndex(index, entries) * stride, stride);
     }
 
     public MemorySegment values(int count) {
@@ -59,10 +57,7 @@ public final class MappedArray implements AutoCloseable {
 
     /** Writes consecutive 2-byte numbers. A release fence makes them visible before any later store. */
     public void writeShorts(int first, short... values) {
-        long capacity = (long) entries * stride / Short.BYTES;
-        if (first < 0 || first > capacity - values.length) {
-            throw new IndexOutOfBoundsException(values.length + " numbers at " + first + " of an array of " + capacity);
-        }
+        Objects.checkFromIndexSize(first, values.length, (long) entries * stride / Short.BYTES);
         MemorySegment.copy(values, 0, memory, JAVA_SHORT, (long) first * Short.BYTES, values.length);
         VarHandle.releaseFence();
     }

@@ -62,7 +62,7 @@ class HostLinksTest {
 
     private static List<NetworkLink> untagging(NetworkLink vlan) {
         List<NetworkLink> all = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, vlan);
-        HostLinks host = HostLinks.of(all, _ -> Map.of(), _ -> true);
+        HostLinks host = HostLinks.of(all, Map.of(), _ -> true);
         return all.stream()
                 .filter(link -> (host.flags(link) & LINK_UNTAGS) != 0)
                 .toList();
@@ -116,7 +116,7 @@ class HostLinksTest {
     }
 
     private static HostLinks host(Predicate<NetworkLink> stripsTags) {
-        return HostLinks.of(ALL, _ -> Map.of(CARD.index(), new XdpFeatures(4 | 64)), stripsTags);
+        return HostLinks.of(ALL, Map.of(CARD.index(), new XdpFeatures(4 | 64)), stripsTags);
     }
 
     private static long at(NetworkLink link, long mac) {
