@@ -227,24 +227,20 @@ public final class BpfMap extends BpfHandle {
      * the consumer gets is only valid during the call.
      */
     public void forEach(BiConsumer<MemorySegment, MemorySegment> consumer) {
-        walk((key, value) -> {
-            consumer.accept(key, value);
-            return true;
-        });
-    }
-
-    public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (MapSlices slices = new MapSlices(this, ENTRIES_IN_FIRST_BATCH, ENTRIES_PER_BATCH)) {
-            slices.walk(visitor);
+            slices.walk((key, value) -> {
+                consumer.accept(key, value);
+                return true;
+            });
         } catch (KernelException failed) {
             if (failed.errno() != Errno.EOPNOTSUPP) {
                 throw failed;
             }
-            walkOneByOne(visitor);
+            walkOneByOne(consumer);
         }
     }
 
-    private void walkOneByOne(BiPredicate<MemorySegment, MemorySegment> visitor) {
+    private void walkOneByOne(BiConsumer<MemorySegment, MemorySegment> visitor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(keySize(), 8);
             MemorySegment next = arena.allocate(keySize(), 8);
@@ -255,8 +251,8 @@ public final class BpfMap extends BpfHandle {
                 // Read the next key before the visitor runs, because the visitor may delete the current key. Given a
                 // deleted key, nextKey() would go back to the first key of the map.
                 more = nextKey(key, next);
-                if (lookup(key, value) && !visitor.test(key, value)) {
-                    return;
+                if (lookup(key, value)) {
+                    visitor.accept(key, value);
                 }
             }
         }

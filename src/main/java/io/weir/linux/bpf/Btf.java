@@ -66,14 +66,7 @@ public final class Btf {
      * @param value the value's struct name; empty if the value is not a struct
      */
     public record MapDeclaration(
-            String name,
-            int type,
-            int maxEntries,
-            int flags,
-            Optional<String> key,
-            int keySize,
-            Optional<String> value,
-            int valueSize) {}
+            String name, int type, Optional<String> key, int keySize, Optional<String> value, int valueSize) {}
 
     /** Parses an ELF object's .BTF section. Throws IllegalArgumentException if the section is missing or corrupt. */
     public static Btf ofObject(byte[] elf) {
@@ -120,8 +113,6 @@ public final class Btf {
         return new MapDeclaration(
                 variable.name(),
                 number(definition, "type"),
-                number(definition, "max_entries"),
-                number(definition, "map_flags"),
                 pointedTo(definition, "key").flatMap(this::structName),
                 pointedTo(definition, "key").map(this::size).orElse(0),
                 pointedTo(definition, "value").flatMap(this::structName),

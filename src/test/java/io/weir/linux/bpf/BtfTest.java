@@ -59,18 +59,9 @@ class BtfTest {
     void bpf_map_declarations_are_read_from_btf() {
         assertThat(Btf.ofObject(elf).maps())
                 .contains(
-                        new Btf.MapDeclaration(
-                                "shapes", MapInfo.HASH, 1000, 0, Optional.empty(), 4, Optional.of("shape"), 32),
-                        new Btf.MapDeclaration("waiting", QUEUE, 4, 0, Optional.empty(), 0, Optional.of("point"), 8),
-                        new Btf.MapDeclaration(
-                                "numbers",
-                                MapInfo.ARRAY,
-                                600,
-                                MapInfo.MMAPABLE,
-                                Optional.empty(),
-                                4,
-                                Optional.empty(),
-                                4))
+                        new Btf.MapDeclaration("shapes", MapInfo.HASH, Optional.empty(), 4, Optional.of("shape"), 32),
+                        new Btf.MapDeclaration("waiting", QUEUE, Optional.empty(), 0, Optional.of("point"), 8),
+                        new Btf.MapDeclaration("numbers", MapInfo.ARRAY, Optional.empty(), 4, Optional.empty(), 4))
                 .hasSize(6);
     }
 

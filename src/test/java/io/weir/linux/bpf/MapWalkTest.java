@@ -52,8 +52,8 @@ class MapWalkTest {
                 try (BpfMap map = object.map(name).loaded()) {
                     fill(map, entries);
                     List<Integer> keys = IntStream.range(0, entries).boxed().toList();
-                    assertThat(sortedKeys(map, Integer.MAX_VALUE)).as(name).isEqualTo(keys);
-                    assertThat(sortedKeys(map, 128)).as(name).hasSize(Math.min(entries, 128));
+                    assertThat(sortedKeys(map)).as(name).isEqualTo(keys);
+                    assertThat(countUpTo(map, 128)).as(name).isEqualTo(Math.min(entries, 128));
                 }
             }
         }
@@ -69,12 +69,19 @@ class MapWalkTest {
         }
     }
 
-    private static List<Integer> sortedKeys(BpfMap map, int limit) {
+    private static int countUpTo(BpfMap map, int limit) {
+        int[] count = {0};
+        try (MapSlices slices = map.slices(limit)) {
+            slices.walk((_, _) -> ++count[0] < limit);
+        }
+        return count[0];
+    }
+
+    private static List<Integer> sortedKeys(BpfMap map) {
         List<Integer> keys = new ArrayList<>();
-        map.walk((key, value) -> {
+        map.forEach((key, value) -> {
             keys.add(key.get(JAVA_INT, key.byteSize() - Integer.BYTES));
             assertThat(value.get(JAVA_INT, 0)).isEqualTo(~keys.getLast());
-            return keys.size() < limit;
         });
         return keys.stream().sorted().toList();
     }
