@@ -88,8 +88,13 @@ public final class TcHook {
 
     void attach(String name, int index, TcDirection direction, BpfProgram program) {
         Path pin = pin(name, direction);
-        if (isAttached(name, index, direction)) {
-            replace(pin, index, direction, program);
+        boolean isAttached = isAttached(name, index, direction);
+        if (isAttached && Files.exists(pin)) {
+            try (BpfLink link = BpfLink.open(pin)) {
+                link.update(program);
+            }
+        } else if (isAttached) {
+            filter(index, direction).attach(program);
         } else if (kind == Kind.FILTER) {
             PinDirectory.detachLink(pin);
             attachFilter(name, index, direction, program);
@@ -113,16 +118,6 @@ public final class TcHook {
                 filter(index, direction).detach();
             }
             pins.markFilters(hasFilters());
-        }
-    }
-
-    private static void replace(Path pin, int index, TcDirection direction, BpfProgram program) {
-        if (!Files.exists(pin)) {
-            filter(index, direction).attach(program);
-            return;
-        }
-        try (BpfLink link = BpfLink.open(pin)) {
-            link.update(program);
         }
     }
 

@@ -17,9 +17,9 @@ public final class Xdp {
     private static final int OPTIONS_BYTES = 32;
     private static final int PROGRAM_ID = 8;
     private static final int DRIVER_PROGRAM_ID = 12;
-    private static final int HARDWARE_PROGRAM_ID = 16;
-    private static final int GENERIC_PROGRAM_ID = 20;
     private static final int ATTACH_MODE = 24;
+
+    private static final int XDP_ATTACHED_SKB = 2;
 
     private static final NativeFunction QUERY = NativeFunction.libbpfInt("bpf_xdp_query", JAVA_INT, JAVA_INT, ADDRESS);
 
@@ -48,16 +48,10 @@ public final class Xdp {
         MemorySegment options = Libbpf.options(OPTIONS_BYTES);
         QUERY.check("querying XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
         int mode = options.get(JAVA_BYTE, ATTACH_MODE);
-        return switch (mode) {
-            case 0 -> Optional.empty();
-            case 2 -> Optional.of(new Attached(programId(options, GENERIC_PROGRAM_ID), Mode.GENERIC));
-            case 3 -> Optional.of(new Attached(programId(options, HARDWARE_PROGRAM_ID), Mode.NATIVE));
-            default -> Optional.of(new Attached(programId(options, DRIVER_PROGRAM_ID), Mode.NATIVE));
-        };
-    }
-
-    private static int programId(MemorySegment options, int offset) {
-        int specific = options.get(JAVA_INT, offset);
-        return specific != 0 ? specific : options.get(JAVA_INT, PROGRAM_ID);
+        // The kernel leaves prog_id at 0 if programs are attached in several modes.
+        int driverId = options.get(JAVA_INT, DRIVER_PROGRAM_ID);
+        int id = driverId != 0 ? driverId : options.get(JAVA_INT, PROGRAM_ID);
+        Attached attached = new Attached(id, mode == XDP_ATTACHED_SKB ? Mode.GENERIC : Mode.NATIVE);
+        return mode == 0 ? Optional.empty() : Optional.of(attached);
     }
 }

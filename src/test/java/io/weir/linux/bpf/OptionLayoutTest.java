@@ -105,8 +105,6 @@ class OptionLayoutTest {
                 "OPTIONS_BYTES",
                 "PROGRAM_ID prog_id",
                 "DRIVER_PROGRAM_ID drv_prog_id",
-                "HARDWARE_PROGRAM_ID hw_prog_id",
-                "GENERIC_PROGRAM_ID skb_prog_id",
                 "ATTACH_MODE attach_mode");
         rows.add(new Row("sizeof(struct bpf_map_batch_opts)", 24));
         rows.add(new Row("sizeof(struct ifreq)", 40));
