@@ -67,7 +67,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         BpfMap map = maps.map(MapShape.VERDICTS);
         map.forEach((key, value) -> {
             int reason = key.get(JAVA_INT, 0);
-            long sum = sum(map, value);
+            long sum = sum(value);
             if (sum > 0 && reason < Reason.values().length) {
                 counts.put(Reason.values()[reason], sum);
             }
@@ -351,7 +351,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         map.forEach((key, value) -> counts.add(new Failures(
                 new Place(DiagnosisAbi.FailureKey.PROXY.getInt(key), DiagnosisAbi.FailureKey.TARGET.getInt(key)),
                 Failure.values()[DiagnosisAbi.FailureKey.KIND.getInt(key)],
-                sum(map, value))));
+                sum(value))));
         return counts;
     }
 
@@ -368,14 +368,12 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
      * @param budget the kind of report, as a value of {@code enum budget_number}
      */
     public long omitted(int budget) {
-        BpfMap map = maps.map(MapShape.OMITTED);
-        return sum(map, map.get(budget));
+        return sum(maps.map(MapShape.OMITTED).get(budget));
     }
 
     @Override
     public long eventsLost() {
-        BpfMap map = maps.map(MapShape.EVENTS_LOST);
-        return sum(map, map.get(0));
+        return sum(maps.map(MapShape.EVENTS_LOST).get(0));
     }
 
     /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */

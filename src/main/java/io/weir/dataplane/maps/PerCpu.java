@@ -3,21 +3,18 @@ package io.weir.dataplane.maps;
 
 import io.weir.dataplane.abi.Field;
 import io.weir.linux.bpf.BpfMap;
-import io.weir.linux.bpf.Cpus;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.stream.LongStream;
 
 /** Reads a value of a per-CPU map, which holds one copy of its struct or counter for each CPU. */
 final class PerCpu {
 
     private PerCpu() {}
 
-    static long sum(BpfMap map, MemorySegment value) {
-        long sum = 0;
-        for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += value.get(ValueLayout.JAVA_LONG_UNALIGNED, (long) cpu * map.cpuStride());
-        }
-        return sum;
+    /** Sums a value that is a single 64-bit counter. */
+    static long sum(MemorySegment value) {
+        return LongStream.of(value.toArray(ValueLayout.JAVA_LONG)).sum();
     }
 
     static long sum(BpfMap map, MemorySegment value, Field field, int index) {
