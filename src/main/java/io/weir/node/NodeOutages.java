@@ -64,7 +64,7 @@ final class NodeOutages {
                 () -> node.stateStore.trouble().or(revisionError).or(node.discovery::storageError));
         watch.add(Kind.DISCOVERY_FAILED, node.discovery::outages);
         watch.addSingle(Kind.ACCESS_LOG_LOSS, () -> {
-            Optional<String> loss = node.statistics.accessLogLoss().reason();
+            Optional<String> loss = node.statistics.accessLogProblem();
             return loss.map(reason -> "lines of the access log are being lost: " + reason);
         });
         watch.addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);

@@ -53,13 +53,9 @@ final class AccessLogWriter implements AutoCloseable {
     private List<String> pending = List.of();
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean reopen;
-    private volatile long written;
-    private volatile long failures;
     private volatile long abandoned;
     private long lostBefore;
     private long lastLossNanos;
-
-    record Counts(long written, long lost, long failures) {}
 
     static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
         if (settings.bufferSize() > MAX_WAITING) {
@@ -99,16 +95,17 @@ final class AccessLogWriter implements AutoCloseable {
         this.thread = Thread.ofPlatform().daemon().name("weir-access-log").unstarted(this::write);
     }
 
-    Counts counts() {
-        return new Counts(written, ended.lost() + failedAttempts.lost() + abandoned, failures);
+    long lostLines() {
+        return ended.lost() + failedAttempts.lost() + abandoned;
     }
 
-    AccessLogLoss loss(long nowNanos) {
+    /** An error message while the file cannot be written, and for a minute after a buffer overflow. */
+    Optional<String> problem(long nowNanos) {
         Optional<String> overflow = lostRecently(nowNanos)
                 ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"
                         + " :buffer-size")
                 : Optional.empty();
-        return new AccessLogLoss(counts().lost(), failure.or(() -> overflow).map(cause -> file.path() + ": " + cause));
+        return failure.or(() -> overflow).map(cause -> file.path() + ": " + cause);
     }
 
     /** Whether log lines were dropped in the last minute. This works even while the disk blocks the writer thread. */
@@ -176,7 +173,6 @@ final class AccessLogWriter implements AutoCloseable {
             file.closeIfReplaced();
             if (!pending.isEmpty()) {
                 file.append((String.join("\n", pending) + "\n").getBytes(StandardCharsets.US_ASCII));
-                written += pending.size();
                 pending = List.of();
             } else if (failure.isPresent()) {
                 file.open();
@@ -188,7 +184,6 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     private void recordFailure(IOException failed) {
-        failures++;
         boolean first = failure.isEmpty();
         failure = Optional.of(describe(failed));
         if (first) {
@@ -200,7 +195,7 @@ final class AccessLogWriter implements AutoCloseable {
         if (failure.isPresent()) {
             forgetLosses();
             failure = Optional.empty();
-            String lost = Plural.of(counts().lost(), "line was", "lines were");
+            String lost = Plural.of(lostLines(), "line was", "lines were");
             LOG.info("access log {}: writing has resumed; {} lost in total", file.path(), lost);
         }
     }
@@ -235,15 +230,5 @@ final class AccessLogWriter implements AutoCloseable {
                 return;
             }
         }
-    }
-
-    /**
-     * @param lines the total number of access log lines lost since the process started
-     * @param reason an error message for the operator. It is present while the file cannot be written, and for a minute
-     *     after a buffer overflow
-     */
-    public record AccessLogLoss(long lines, Optional<String> reason) {
-
-        public static final AccessLogLoss NONE = new AccessLogLoss(0, Optional.empty());
     }
 }

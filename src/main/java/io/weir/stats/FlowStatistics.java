@@ -1,7 +1,6 @@
 package io.weir.stats;
 
 import io.weir.model.AccessLog;
-import io.weir.stats.AccessLogWriter.AccessLogLoss;
 import java.util.Optional;
 
 /** Owns the consumers of a node's flow events: the event stream, the target latencies and the optional access log. */
@@ -11,10 +10,7 @@ public final class FlowStatistics implements AutoCloseable {
     private final FlowStream stream;
     private final FailureLog failures;
     private AccessLog settings = AccessLog.DEFAULT;
-    private volatile Logging logging = new Logging(Optional.empty(), 0);
-
-    /** @param lostEarlier the number of lines that were lost before the access log's settings last changed */
-    private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
+    private volatile Optional<AccessLogWriter> writer = Optional.empty();
 
     /** @param source the event source, which is closed with this object */
     public FlowStatistics(
@@ -33,24 +29,19 @@ public final class FlowStatistics implements AutoCloseable {
         if (wanted.equals(settings)) {
             return;
         }
-        logging.writer().ifPresent(AccessLogWriter::close);
-        logging = new Logging(
-                wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, wanted)) : Optional.empty(),
-                accessLogLoss().lines());
+        writer.ifPresent(AccessLogWriter::close);
+        writer = wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, wanted)) : Optional.empty();
         settings = wanted;
     }
 
-    /** Reports lost access log lines. This call does not block, even if the disk hangs. */
-    public AccessLogLoss accessLogLoss() {
-        Logging present = logging;
-        AccessLogLoss loss =
-                present.writer().map(writer -> writer.loss(System.nanoTime())).orElse(AccessLogLoss.NONE);
-        return new AccessLogLoss(present.lostEarlier() + loss.lines(), loss.reason());
+    /** Reports why access log lines are being lost. This call does not block, even if the disk hangs. */
+    public Optional<String> accessLogProblem() {
+        return writer.flatMap(log -> log.problem(System.nanoTime()));
     }
 
     /** Reopens the access log after an external rotation. This is optional, as the writer also detects rotations. */
     public synchronized void reopenAccessLog() {
-        logging.writer().ifPresent(AccessLogWriter::reopen);
+        writer.ifPresent(AccessLogWriter::reopen);
     }
 
     public FlowStream stream() {
@@ -63,7 +54,7 @@ public final class FlowStatistics implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        logging.writer().ifPresent(AccessLogWriter::close);
+        writer.ifPresent(AccessLogWriter::close);
         stream.close();
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
-import io.weir.stats.AccessLogWriter.AccessLogLoss;
 import io.weir.stats.FlowEvent.Closed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +51,7 @@ class AccessLogWriterTest {
         tell(3);
         writer.finish();
         assertThat(Files.readAllLines(path)).containsExactly("1", "2", "3");
-        assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(3, 0, 0));
+        assertThat(writer.lostLines()).isEqualTo(0);
     }
 
     @Test
@@ -67,25 +66,25 @@ class AccessLogWriterTest {
         writer.writeNext();
         tell(3, 4, 5, 6, 7, 8);
         writer.writeNext();
-        assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(0, 2, 3));
-        assertThat(writer.loss(System.nanoTime()))
-                .isEqualTo(new AccessLogLoss(2, Optional.of(path + ": IOException No space left on device")));
+        assertThat(writer.lostLines()).isEqualTo(2);
+        assertThat(writer.problem(System.nanoTime())).hasValue(path + ": IOException No space left on device");
         Files.delete(path);
         writer.writeNext();
         writer.writeNext();
         assertThat(Files.readAllLines(path)).containsExactly("1", "2", "3", "4", "5", "6");
-        assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(6, 2, 3));
-        assertThat(writer.loss(System.nanoTime())).isEqualTo(new AccessLogLoss(2, Optional.empty()));
+        assertThat(writer.lostLines()).isEqualTo(2);
+        assertThat(writer.problem(System.nanoTime())).isEmpty();
     }
 
     @Test
     void the_warning_about_a_buffer_overflow_lasts_one_minute() {
         AccessLogWriter writer = writer(directory.resolve("access.log"));
-        assertThat(writer.loss(0)).isEqualTo(AccessLogLoss.NONE);
+        assertThat(writer.problem(0)).isEmpty();
         tell(1, 2, 3, 4, 5);
-        assertThat(writer.loss(0).reason().orElseThrow()).contains("access.log: ", "raise :buffer-size");
-        assertThat(writer.loss(Duration.ofSeconds(59).toNanos()).reason()).isPresent();
-        assertThat(writer.loss(Duration.ofSeconds(60).toNanos())).isEqualTo(new AccessLogLoss(1, Optional.empty()));
+        assertThat(writer.problem(0).orElseThrow()).contains("access.log: ", "raise :buffer-size");
+        assertThat(writer.problem(Duration.ofSeconds(59).toNanos())).isPresent();
+        assertThat(writer.problem(Duration.ofSeconds(60).toNanos())).isEmpty();
+        assertThat(writer.lostLines()).isEqualTo(1);
     }
 
     @Test
@@ -110,7 +109,7 @@ class AccessLogWriterTest {
         writer.writeNext();
         tell(2, 3);
         writer.finish();
-        assertThat(writer.counts()).isEqualTo(new AccessLogWriter.Counts(0, 3, 2));
+        assertThat(writer.lostLines()).isEqualTo(3);
     }
 
     @Test
