@@ -10,7 +10,6 @@ import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -33,14 +32,6 @@ public final class ConfigCodec {
     public static Map<String, Object> readOnlyTree(Desired desired) {
         var commands = Secrets.withoutArguments(desired.settings().commands());
         return tree(new Desired(desired.proxies(), desired.settings().withCommands(commands)));
-    }
-
-    public static <T> T checked(Supplier<T> work) {
-        try {
-            return work.get();
-        } catch (ConfigException refused) {
-            throw refusal(refused);
-        }
     }
 
     public static HttpError refusal(ConfigException refused) {

@@ -2,6 +2,7 @@ package io.weir.admin;
 
 import io.javalin.http.HttpResponseException;
 import io.weir.api.InterruptedWaitException;
+import io.weir.config.ConfigException;
 import io.weir.config.schema.Keyword;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
@@ -86,6 +87,7 @@ public final class HttpError extends RuntimeException {
     public static HttpError of(Exception failed, Supplier<Snapshot> status) {
         return switch (failed) {
             case HttpError refusal -> refusal;
+            case ConfigException invalid -> ConfigCodec.refusal(invalid);
             case CompletionException wrapped
             when wrapped.getCause() instanceof RuntimeException cause -> of(cause, status);
             case RefusedException refused -> {

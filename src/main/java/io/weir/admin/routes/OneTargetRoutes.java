@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
+import io.weir.config.ConfigException;
 import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.model.Desired;
@@ -128,15 +128,14 @@ record OneTargetRoutes(ManagedNode node) {
         Object tree = TargetSource.parse(text)
                 .<Object>map(source -> Map.of(source.kind().key(), source.location()))
                 .orElse(text);
-        Group group = ConfigCodec.checked(() -> ConfigParts.group(tree, node.settings(), proxy));
-        return group.targets().getFirst();
+        return ConfigParts.group(tree, node.settings(), proxy).targets().getFirst();
     }
 
     /** "10.0.0.1:any" and "10.0.0.1" name the same target. */
     private String canonical(String text, Proxy proxy) {
         try {
             return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();
-        } catch (HttpError notAnAddress) {
+        } catch (ConfigException notAnAddress) {
             return text;
         }
     }

@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
@@ -181,7 +180,7 @@ public record ProxyRoutes(ManagedNode node) {
     }
 
     private SniRouteView sniRoute(Request request) {
-        return sniRoute(status(request), ConfigCodec.checked(() -> ConfigParts.sniHostname(request.path("hostname"))));
+        return sniRoute(status(request), ConfigParts.sniHostname(request.path("hostname")));
     }
 
     private static SniRouteView sniRoute(ProxyStatus status, String hostname) {

@@ -8,7 +8,6 @@ import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.openapi.OpenApi;
@@ -151,8 +150,7 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static Object change(Route route, Request request) {
-        Supplier<Object> handler = () -> route.handler().apply(request);
-        Object body = Author.as(request.author(), () -> ConfigCodec.checked(handler));
+        Object body = Author.as(request.author(), () -> route.handler().apply(request));
         Context context = request.context();
         String subject = request.logSubject().map(text -> ": " + text).orElse("");
         LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
