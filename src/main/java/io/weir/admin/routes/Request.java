@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** An HTTP request as handlers see it, with the caller's rights and the heap memory that is reserved for it. */
-public record Request(Context context, Access rights, RequestMemoryLimits.Reservation reserve) {
+public record Request(Context context, Route route, Access rights, RequestMemoryLimits.Reservation reserve) {
 
     /** The size limit for a request body, in bytes. It is enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
@@ -64,7 +64,7 @@ public record Request(Context context, Access rights, RequestMemoryLimits.Reserv
     }
 
     String path(String name) {
-        return context.pathParam(name);
+        return decoded(route.pathValue(name, context.path()).replace("+", "%2B")); // in a path, + is not a space
     }
 
     /** Parses the query string. Javalin's own parser would silently drop malformed parameters. */

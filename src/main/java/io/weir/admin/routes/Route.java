@@ -147,17 +147,21 @@ public record Route(
         });
     }
 
-    /** Returns the path in Javalin's syntax. Angle brackets let a parameter contain a slash, as in 10.0.0.0/8. */
-    public String pattern() {
-        return path.replace("{source}", "<source>");
+    /** The path as a regular expression with named groups. A source may contain a slash, as in 10.0.0.0/8. */
+    private String pattern() {
+        return path.replace("{source}", "(?<source>.+?)").replaceAll("\\{(\\w+)}", "(?<$1>[^/]+)");
+    }
+
+    /** Extracts a parameter, still percent-encoded, from a path that {@link #matches}. */
+    String pathValue(String name, String requested) {
+        return requested.replaceFirst(pattern() + "/?$", "${" + name + "}");
     }
 
     boolean matches(String requested) {
         int parameter = path.indexOf('{');
         return parameter < 0
                 ? requested.equals(path)
-                : requested.startsWith(path.substring(0, parameter))
-                        && requested.matches(path.replace("{source}", ".+").replaceAll("\\{\\w+}", "[^/]+"));
+                : requested.startsWith(path.substring(0, parameter)) && requested.matches(pattern());
     }
 
     /**

@@ -2,7 +2,6 @@ package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Method;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -10,19 +9,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+/** All routes of the admin API. No two routes may match the same method and path. */
 public record RouteTable(List<Route> routes) {
-
-    /**
-     * Puts routes with fewer path parameters first, so that {@code connections/count} is matched before {@code
-     * connections/{id}}.
-     */
-    public RouteTable {
-        routes = routes.stream()
-                .sorted(Comparator.comparing((Route route) -> route.parameters().stream()
-                        .filter(Route.Parameter::inPath)
-                        .count()))
-                .toList();
-    }
 
     public static RouteTable of(ManagedNode node, EventStreams events) {
         ProxyRoutes proxies = new ProxyRoutes(node);

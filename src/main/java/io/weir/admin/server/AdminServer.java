@@ -1,34 +1,18 @@
 package io.weir.admin.server;
 
 import io.javalin.Javalin;
-import io.javalin.config.JavalinConfig;
-import io.javalin.http.Context;
-import io.javalin.http.ExceptionHandler;
-import io.javalin.http.Handler;
-import io.javalin.http.HandlerType;
-import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
-import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.openapi.OpenApi;
 import io.weir.admin.routes.EventStreams;
-import io.weir.admin.routes.Request;
-import io.weir.admin.routes.RequestMemoryLimits;
 import io.weir.admin.routes.Route;
-import io.weir.admin.routes.Route.Access;
-import io.weir.admin.routes.Route.Method;
-import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
-import io.weir.cluster.revision.Author;
-import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.server.Server;
 import org.slf4j.Logger;
@@ -45,15 +29,12 @@ public final class AdminServer implements AutoCloseable {
 
     private AdminServer(AdminApi settings, ManagedNode node) {
         this.events = new EventStreams(node);
-        RouteTable table = tableOf(node, events);
         this.authenticator = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
         this.listener = new AdminListener(settings);
-        RequestFilter filter = new RequestFilter(table, authenticator, node.refused());
+        Dispatcher dispatcher = new Dispatcher(tableOf(node, events), authenticator, node);
         this.server = Javalin.create(config -> {
             listener.configure(config);
-            config.routes.before(filter::pass);
-            addRoutes(config, table, node.operations()::status);
-            Dashboard.addRoutes(config);
+            config.routes.before(dispatcher::handle);
         });
     }
 
@@ -66,9 +47,10 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Preloads the Javalin, Jetty and Jackson classes, which makes {@link #start} much faster. */
+    /** Preloads the Javalin, Jetty and Jackson classes and the dashboard, which makes {@link #start} much faster. */
     public static void loadClasses() {
-        Javalin.create(Dashboard::addRoutes);
+        Javalin.create();
+        DashboardFile.find("/");
         new Server().destroy();
         ApiJson.bytes(Map.of());
     }
@@ -107,54 +89,6 @@ public final class AdminServer implements AutoCloseable {
         List<Route> all = new ArrayList<>(RouteTable.of(node, events).routes());
         all.add(Route.get("openapi.json", "This document").returns(Object.class, _ -> OpenApi.of(all, node.version())));
         return new RouteTable(all);
-    }
-
-    private static void addRoutes(JavalinConfig config, RouteTable table, Supplier<Snapshot> status) {
-        RequestMemoryLimits limits = new RequestMemoryLimits(status);
-        ExceptionHandler<Exception> refuse = (failed, context) -> {
-            HttpError error = HttpError.of(failed, status);
-            error.headers().forEach(context::header);
-            ResponseBody.send(context.status(error.status()), error.view());
-        };
-        config.routes.exception(Exception.class, refuse);
-        config.routes.exception(HttpResponseException.class, refuse);
-        for (Route route : table.routes()) {
-            Handler handler = context -> answer(context, route, limits);
-            config.routes.addHttpHandler(HandlerType.findOrCreate(route.method().name()), route.pattern(), handler);
-            if (route.method() == Method.GET) {
-                config.routes.addHttpHandler(HandlerType.HEAD, route.pattern(), handler);
-            }
-        }
-    }
-
-    private static void answer(Context context, Route route, RequestMemoryLimits limits) {
-        try (RequestMemoryLimits.Reservation memory = limits.new Reservation()) {
-            Request request = new Request(context, RequestFilter.rights(context, route), memory);
-            route.requireKnownParameters(request.query());
-            if (route.request().isEmpty()) {
-                request.refuseBody();
-            }
-            Object body = route.access() == Access.WRITE
-                    ? change(route, request)
-                    : route.handler().apply(request);
-            if (!(body instanceof RouteResponse.Stream stream)) {
-                ResponseBody.send(context.status(route.status()), body);
-            } else if (context.method() != HandlerType.HEAD) {
-                stream.write(context.res());
-            }
-        } catch (IOException gone) {
-            // The client of a stream disconnected, or read nothing until the idle timeout.
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private static Object change(Route route, Request request) {
-        Object body = Author.as(request.author(), () -> route.handler().apply(request));
-        Context context = request.context();
-        String subject = request.logSubject().map(text -> ": " + text).orElse("");
-        LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
-        return body;
     }
 
     public String url() {

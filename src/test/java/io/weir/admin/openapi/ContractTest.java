@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
+import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
 import io.weir.stats.Failure;
 import java.io.IOException;
@@ -266,6 +267,14 @@ class ContractTest {
                 .map(route -> route.method() + " " + route.path())
                 .toList();
         assertThat(described()).containsExactlyInAnyOrderElementsOf(table);
+    }
+
+    @Test
+    void no_route_is_hidden_by_an_earlier_route() {
+        RouteTable table = rig.table();
+        for (Route route : table.routes()) {
+            assertThat(table.find(route.method().name(), route.path())).containsSame(route);
+        }
     }
 
     @Test

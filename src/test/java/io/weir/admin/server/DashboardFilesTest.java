@@ -24,8 +24,8 @@ class DashboardFilesTest {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
                 Stream<Path> sources = Stream.concat(Files.list(SOURCES), Files.list(GENERATED))) {
             assertThat(sources.map(file -> file.getFileName().toString()))
-                    .containsExactlyInAnyOrderElementsOf(Dashboard.FILES);
-            for (String file : Dashboard.FILES) {
+                    .containsExactlyInAnyOrderElementsOf(DashboardFile.FILES);
+            for (String file : DashboardFile.FILES) {
                 String path = file.equals("index.html") ? "/" : "/dashboard/" + file;
                 HttpResponse<String> got = rig.get(path);
                 assertThat(got.statusCode()).as(path).isEqualTo(200);
@@ -65,7 +65,8 @@ class DashboardFilesTest {
             assertThat(head.statusCode()).isEqualTo(200);
             assertThat(head.body()).isEmpty();
             assertThat(rig.get("/dashboard/none.js").statusCode()).isEqualTo(404);
-            assertThat(rig.get("/dashboard/..%2fDashboard.class").statusCode()).isEqualTo(404);
+            assertThat(rig.get("/dashboard/..%2fDashboardFile.class").statusCode())
+                    .isEqualTo(404);
         }
     }
 

@@ -1,22 +1,30 @@
 package io.weir.admin.server;
 
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import io.javalin.http.Header;
 import io.weir.admin.HttpError;
-import io.weir.admin.RefusedCalls;
+import io.weir.admin.ManagedNode;
 import io.weir.admin.RefusedCalls.Reason;
+import io.weir.admin.routes.Request;
+import io.weir.admin.routes.RequestMemoryLimits;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
+import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
+import io.weir.cluster.revision.Author;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Checks the key, origin and method of every request before its route is called. */
-final class RequestFilter {
+/** Checks the key, origin and method of every request, and passes it to its route or to the dashboard. */
+final class Dispatcher {
 
-    private static final String ADMITTED = "route-admitted";
+    private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
     private static final Set<String> READING = new TreeSet<>(Set.of("GET", "HEAD", "OPTIONS"));
 
@@ -32,17 +40,30 @@ final class RequestFilter {
 
     private final RouteTable table;
     private final Authenticator authenticator;
-    private final RefusedCalls refused;
+    private final ManagedNode node;
+    private final RequestMemoryLimits limits;
 
-    RequestFilter(RouteTable table, Authenticator authenticator, RefusedCalls refused) {
-        this.refused = refused;
+    Dispatcher(RouteTable table, Authenticator authenticator, ManagedNode node) {
         this.table = table;
         this.authenticator = authenticator;
+        this.node = node;
+        this.limits = new RequestMemoryLimits(node.operations()::status);
     }
 
-    void pass(Context context) {
+    void handle(Context context) {
+        try {
+            dispatch(context);
+        } catch (RuntimeException failed) {
+            HttpError error = HttpError.of(failed, node.operations()::status);
+            error.headers().forEach(context::header);
+            ResponseBody.send(context.status(error.status()), error.view());
+        }
+        context.skipRemainingHandlers(); // Javalin's own router has no routes, and would answer 404
+    }
+
+    private void dispatch(Context context) {
         Caller caller = Caller.of(context);
-        // Reject X-HTTP-Method-Override. Javalin obeys this header, so a read-only caller could use it to make changes.
+        // Reject X-HTTP-Method-Override. Javalin obeys it, and would report a method that was not authorized.
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             String message = "the header " + Header.X_HTTP_METHOD_OVERRIDE
                     + " is not supported; send the request with the intended method";
@@ -57,7 +78,8 @@ final class RequestFilter {
             context.header("Cache-Control", "no-store");
         }
         allowOrigin(context, caller);
-        Set<String> methods = Dashboard.has(path) ? READING : table.methods(path);
+        Optional<DashboardFile> file = DashboardFile.find(path);
+        Set<String> methods = file.isPresent() ? READING : table.methods(path);
         if (method.equals("OPTIONS") && !methods.isEmpty()) {
             admit(Access.ANYONE, caller);
             answerOptions(context, caller, methods);
@@ -65,7 +87,6 @@ final class RequestFilter {
         }
         Optional<Route> route = table.find(method, path);
         Access rights = admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller);
-        route.ifPresent(admitted -> context.attribute(ADMITTED, new Admission(admitted, rights)));
         if (methods.isEmpty()) {
             throw HttpError.notFound("unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
         }
@@ -74,6 +95,8 @@ final class RequestFilter {
             throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)
                     .withHeader("Allow", allowed);
         }
+        file.ifPresent(found -> found.answer(context));
+        route.ifPresent(found -> answer(context, found, rights));
     }
 
     private Access admit(Access access, Caller caller) {
@@ -81,18 +104,39 @@ final class RequestFilter {
         if (!(rights == Access.ANYONE ? anonymousRate : rate).allows(System.nanoTime())) {
 
             String message = "more than " + REQUESTS_PER_SECOND + " requests a second; try again";
-            throw refused.refuse(Reason.TOO_MANY_REQUESTS, caller.address(), message);
+            throw node.refused().refuse(Reason.TOO_MANY_REQUESTS, caller.address(), message);
         }
         return rights;
     }
 
-    private record Admission(Route route, Access rights) {}
-
-    static Access rights(Context context, Route route) {
-        if (context.attribute(ADMITTED) instanceof Admission admission && admission.route.equals(route)) {
-            return admission.rights;
+    private void answer(Context context, Route route, Access rights) {
+        try (RequestMemoryLimits.Reservation memory = limits.new Reservation()) {
+            Request request = new Request(context, route, rights, memory);
+            route.requireKnownParameters(request.query());
+            if (route.request().isEmpty()) {
+                request.refuseBody();
+            }
+            Object body = route.access() == Access.WRITE
+                    ? change(route, request)
+                    : route.handler().apply(request);
+            if (!(body instanceof RouteResponse.Stream stream)) {
+                ResponseBody.send(context.status(route.status()), body);
+            } else if (context.method() != HandlerType.HEAD) {
+                stream.write(context.res());
+            }
+        } catch (IOException gone) {
+            // The client of a stream disconnected, or read nothing until the idle timeout.
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
         }
-        throw new IllegalStateException(route.method() + " " + route.pattern() + " bypassed the request filter");
+    }
+
+    private static Object change(Route route, Request request) {
+        Object body = Author.as(request.author(), () -> route.handler().apply(request));
+        Context context = request.context();
+        String subject = request.logSubject().map(text -> ": " + text).orElse("");
+        LOG.info("admin API: {} {} by {}{}", route.method(), context.path(), context.ip(), subject);
+        return body;
     }
 
     /** Sets the CORS headers. Access-Control-Allow-Credentials is not needed, because the API uses no cookies. */
@@ -115,6 +159,5 @@ final class RequestFilter {
             context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_MAX_AGE_SEC));
         }
         context.status(204);
-        context.skipRemainingHandlers();
     }
 }

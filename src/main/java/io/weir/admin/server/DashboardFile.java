@@ -1,0 +1,97 @@
+package io.weir.admin.server;
+
+import io.javalin.http.Context;
+import io.weir.model.Hashes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** A static file of the dashboard, which needs no API key. The page asks the operator for a key to call the API. */
+record DashboardFile(String path, String type, byte[] bytes, String tag) {
+
+    static final List<String> FILES = List.of(
+            "index.html",
+            "icon.svg",
+            "colours.css",
+            "page.css",
+            "parts.css",
+            "tables.css",
+            "api.js",
+            "aside.js",
+            "cluster.js",
+            "confirm.js",
+            "dom.js",
+            "events.js",
+            "failures.js",
+            "hellos.js",
+            "history.js",
+            "main.js",
+            "model.js",
+            "path.js",
+            "poll.js",
+            "pools.js",
+            "problems.js",
+            "reason-table.js",
+            "reasons.js",
+            "series.js",
+            "summary.js",
+            "table.js",
+            "targets.js",
+            "tiles.js",
+            "words.js");
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html", "text/html; charset=utf-8",
+            "svg", "image/svg+xml",
+            "css", "text/css; charset=utf-8",
+            "js", "text/javascript; charset=utf-8");
+
+    /** The page may load only its own files, connect only to this node, and never inject HTML. */
+    private static final String CONTENT_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"
+                    + " form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private static final Map<String, DashboardFile> BY_PATH = FILES.stream()
+            .map(DashboardFile::read)
+            .collect(Collectors.toUnmodifiableMap(DashboardFile::path, Function.identity()));
+
+    private static DashboardFile read(String name) {
+        try (InputStream in = Objects.requireNonNull(
+                DashboardFile.class.getResourceAsStream("dashboard/" + name), "missing resource " + name)) {
+            byte[] bytes = in.readAllBytes();
+            String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
+            String tag = '"' + HexFormat.of().formatHex(Hashes.sha256().digest(bytes), 0, 12) + '"';
+            return new DashboardFile(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
+
+    void answer(Context context) {
+        context.header("Content-Security-Policy", CONTENT_POLICY);
+        context.header("X-Content-Type-Options", "nosniff");
+        context.header("Referrer-Policy", "no-referrer");
+        context.header("Cross-Origin-Opener-Policy", "same-origin");
+        context.header("Cross-Origin-Resource-Policy", "same-origin");
+        context.header("Cache-Control", "no-cache"); // browsers must revalidate, as the files change with each version
+        context.header("ETag", tag);
+        String cached = Objects.requireNonNullElse(context.header("If-None-Match"), "");
+        if (Arrays.stream(cached.split(",")).map(String::strip).anyMatch(List.of("*", tag, "W/" + tag)::contains)) {
+            context.status(304);
+        } else {
+            context.contentType(type).result(bytes);
+        }
+    }
+
+    static Optional<DashboardFile> find(String path) {
+        return Optional.ofNullable(BY_PATH.get(path));
+    }
+}
