@@ -2,7 +2,7 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.routes.RouteResponse.Done;
+import io.weir.admin.routes.Route.Done;
 import io.weir.admin.views.ClusterViews;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterSyncView;

@@ -113,7 +113,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         return node.diagnosis().explain(question, node.cluster()::nameOf, node.rebalances()::steering);
     }
 
-    private RouteResponse.Stream trace(Request request) {
+    private Route.Stream trace(Request request) {
         Optional<String> proxy = request.query("proxy");
         proxy.ifPresent(node::proxy);
         Supplier<Optional<Integer>> number =

@@ -86,7 +86,7 @@ public final class EventStreams implements AutoCloseable {
         });
     }
 
-    private RouteResponse.Stream stream(Request request) {
+    private Route.Stream stream(Request request) {
         List<String> kinds =
                 request.query("kinds").map(text -> List.of(text.split(","))).orElse(EventView.DEFAULT_KINDS);
         if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {

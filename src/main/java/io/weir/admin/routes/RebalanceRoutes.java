@@ -35,7 +35,7 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
                         .streams(RebalanceView.class, this::rebalance));
     }
 
-    private RouteResponse.Stream rebalance(Request request) {
+    private Route.Stream rebalance(Request request) {
         String proxy = node.proxy(request.path("name")).proxy().name();
         int rate = request.wholeQuery("rate", 1, Rebalances.MAX_RATE).orElse(Rebalances.DEFAULT_RATE);
         int maxResets = request.wholeQuery("max-resets", 0, MAX_RESETS).orElse(MAX_RESETS);

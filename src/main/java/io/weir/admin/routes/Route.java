@@ -3,6 +3,8 @@ package io.weir.admin.routes;
 import io.weir.admin.HttpError;
 import io.weir.admin.HttpError.Detail;
 import io.weir.model.Spelling;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +17,7 @@ import java.util.function.Function;
  * @param path the path in OpenAPI syntax: {@code /api/v1/proxies/{name}}
  * @param summary one line without a full stop
  * @param status the HTTP status on success
- * @param handler returns an object to send as JSON, or a {@link RouteResponse.Stream}
+ * @param handler returns an object to send as JSON, or a {@link Stream}
  */
 public record Route(
         Method method,
@@ -46,8 +48,15 @@ public record Route(
 
     public record Parameter(String name, boolean inPath, String meaning, Class<?> type) {}
 
+    /** A response that the handler writes itself, piece by piece. */
+    public interface Stream {
+        void write(HttpServletResponse response) throws IOException, InterruptedException;
+    }
+
+    public record Done(boolean success, String message) {}
+
     public static final String API = "/api/v1/";
-    private static final Shape DONE = Shape.of(RouteResponse.Done.class);
+    private static final Shape DONE = Shape.of(Done.class);
 
     private static final List<Map.Entry<String, String>> COMMON_PARAMETERS = List.of(
             Map.entry("proxies/{name}", "the proxy's name"),
@@ -132,10 +141,10 @@ public record Route(
     }
 
     Route performs(Function<Request, String> change) {
-        return returns(DONE, call -> new RouteResponse.Done(true, change.apply(call)));
+        return returns(DONE, call -> new Done(true, change.apply(call)));
     }
 
-    Route streams(Class<?> event, Function<Request, RouteResponse.Stream> stream) {
+    Route streams(Class<?> event, Function<Request, Stream> stream) {
         return returns(new Shape.Events(Shape.of(event)), stream);
     }
 

@@ -24,7 +24,6 @@ public record RouteTable(List<Route> routes) {
                 proxies.forSniRoutes(),
                 new InterfaceRoutes(node).routes(),
                 new TargetRoutes(node).routes(),
-                new PoolRoutes(node).routes(),
                 new ProbeRoutes(node).routes(),
                 new ConnectionRoutes(node).routes(),
                 new DiagnosisRoutes(node, events).routes(),

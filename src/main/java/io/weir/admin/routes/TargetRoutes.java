@@ -2,6 +2,9 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.routes.TrafficRoutes.FailureView;
+import io.weir.admin.views.PoolViews;
+import io.weir.admin.views.PoolViews.PoolView;
 import io.weir.admin.views.TargetViews;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
@@ -12,7 +15,9 @@ import io.weir.api.Drains;
 import io.weir.api.Proxies;
 import io.weir.api.TargetHealth;
 import io.weir.config.schema.SettingLimits;
+import io.weir.engine.CircuitStatus;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.ControlPlane;
 import io.weir.model.Endpoint;
@@ -29,7 +34,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** HTTP routes for the health, drains and circuit breakers of targets. */
-record TargetRoutes(ManagedNode node) {
+public record TargetRoutes(ManagedNode node) {
 
     static final String TARGET = "address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080";
     private static final String TARGETS = TARGET + "; or the address or name of a host, or a target's name";
@@ -43,6 +48,14 @@ record TargetRoutes(ManagedNode node) {
         UNHEALTHY,
         AUTO
     }
+
+    /**
+     * The summary of all pools that {@code weir status} prints.
+     *
+     * @param failures nonzero counts of failed connections
+     * @param circuits the circuits that are not closed
+     */
+    public record PoolsView(List<PoolView> pools, List<FailureView> failures, List<CircuitView> circuits) {}
 
     List<Route> routes() {
         Proxies proxies = node.operations().proxies();
@@ -88,7 +101,25 @@ record TargetRoutes(ManagedNode node) {
                         "reset",
                         "Close a target's circuit and reset its counters",
                         circuits::reset,
-                        "closed, and its counters are reset"));
+                        "closed, and its counters are reset"),
+                Route.get("pools", "Get a summary of all targets: weights, health and open connections")
+                        .returns(PoolsView.class, _ -> pools())
+                        .withRowMemory());
+    }
+
+    private PoolsView pools() {
+        Snapshot snapshot = node.operations().status();
+        return new PoolsView(PoolViews.of(snapshot, node), FailureView.all(node.diagnosis()), circuits(snapshot));
+    }
+
+    private List<CircuitView> circuits(Snapshot snapshot) {
+        if (snapshot.conditions().circuits().isEmpty()) {
+            return List.of(); // all circuits are closed, so there is no need to visit each target
+        }
+        return node.operations().circuits().list().stream()
+                .filter(circuit -> circuit.state() != CircuitStatus.State.CLOSED)
+                .map(TargetViews::of)
+                .toList();
     }
 
     private static Route circuit(

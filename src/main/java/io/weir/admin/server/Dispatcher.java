@@ -10,7 +10,6 @@ import io.weir.admin.routes.Request;
 import io.weir.admin.routes.RequestMemoryLimits;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
-import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.cluster.revision.Author;
 import java.io.IOException;
@@ -119,7 +118,7 @@ final class Dispatcher {
             Object body = route.access() == Access.WRITE
                     ? change(route, request)
                     : route.handler().apply(request);
-            if (!(body instanceof RouteResponse.Stream stream)) {
+            if (!(body instanceof Route.Stream stream)) {
                 ResponseBody.send(context.status(route.status()), body);
             } else if (context.method() != HandlerType.HEAD) {
                 stream.write(context.res());

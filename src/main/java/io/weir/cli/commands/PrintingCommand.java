@@ -1,7 +1,7 @@
 package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.routes.RouteResponse.Done;
+import io.weir.admin.routes.Route.Done;
 import io.weir.cli.CliJson;
 import io.weir.cli.ViewReader;
 import io.weir.model.Change;

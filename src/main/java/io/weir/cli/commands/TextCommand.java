@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.ConfigRoutes.AccessListsView;
 import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.admin.routes.RevisionRoutes.RevisionTextView;
-import io.weir.admin.routes.RouteResponse.Done;
+import io.weir.admin.routes.Route.Done;
 import io.weir.cli.Failures;
 import io.weir.cli.ViewReader;
 import io.weir.config.ConfigFile;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.render;
 
-import io.weir.admin.routes.PoolRoutes.PoolsView;
+import io.weir.admin.routes.TargetRoutes.PoolsView;
 import io.weir.admin.views.PoolViews.PoolTargetView;
 import io.weir.admin.views.PoolViews.PoolView;
 import io.weir.admin.views.TargetViews.CircuitView;
