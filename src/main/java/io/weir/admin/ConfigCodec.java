@@ -3,17 +3,13 @@ package io.weir.admin;
 import io.weir.admin.HttpError.Detail;
 import io.weir.config.ConfigError;
 import io.weir.config.ConfigException;
-import io.weir.config.ConfigTree;
-import io.weir.config.edn.Secrets;
-import io.weir.model.Desired;
 import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Adapts the configuration's reader and writer to the admin API. */
+/** Converts the errors of the configuration's reader to errors of the admin API. */
 public final class ConfigCodec {
 
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
@@ -23,16 +19,6 @@ public final class ConfigCodec {
     private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private ConfigCodec() {}
-
-    public static Map<String, Object> tree(Desired desired) {
-        return HiddenSecrets.hide(ConfigTree.of(desired));
-    }
-
-    /** Returns the configuration for read-only API clients, without secrets and without command arguments. */
-    public static Map<String, Object> readOnlyTree(Desired desired) {
-        var commands = Secrets.withoutArguments(desired.settings().commands());
-        return tree(new Desired(desired.proxies(), desired.settings().withCommands(commands)));
-    }
 
     public static HttpError refusal(ConfigException refused) {
         String file = refused.fileName();

@@ -18,8 +18,14 @@ public final class HiddenSecrets {
 
     private HiddenSecrets() {}
 
-    static Map<String, Object> hide(Map<String, Object> whole) {
-        Map<String, Object> shown = new LinkedHashMap<>(whole);
+    /** Returns the configuration for read-only API clients, without secrets and without command arguments. */
+    public static Map<String, Object> hideForReaders(Desired desired) {
+        var commands = Secrets.withoutArguments(desired.settings().commands());
+        return hide(new Desired(desired.proxies(), desired.settings().withCommands(commands)));
+    }
+
+    public static Map<String, Object> hide(Desired desired) {
+        Map<String, Object> shown = new LinkedHashMap<>(ConfigTree.of(desired));
         for (String path : Secrets.PATHS) {
             List<String> keys = List.of(path.split("\\."));
             shown.computeIfPresent(

@@ -19,17 +19,14 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
     public static Cursor parse(String text) {
         String[] parts = text.split(",", -1);
         try {
-            if (parts.length == 3) {
-                return new Cursor(peer(parts[0]), peer(parts[1]), Protocol.valueOf(parts[2].toUpperCase(Locale.ROOT)));
+            if (parts.length != 3) {
+                throw new IllegalArgumentException("expected a client, a VIP and a protocol");
             }
+            return new Cursor(peer(parts[0]), peer(parts[1]), Protocol.valueOf(parts[2].toUpperCase(Locale.ROOT)));
         } catch (IllegalArgumentException malformed) {
-            throw new IllegalArgumentException(refusal(text), malformed);
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a valid position: use the value of next from the previous page", malformed);
         }
-        throw new IllegalArgumentException(refusal(text));
-    }
-
-    private static String refusal(String text) {
-        return "'" + text + "' is not a valid position: use the value of next from the previous page";
     }
 
     private static Flow.Peer peer(String text) {

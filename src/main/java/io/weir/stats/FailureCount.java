@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.stats;
 
+import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** A count of failed connections. {@code target} is empty if they failed before a target was chosen. */
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 
-    public static List<FailureCount> of(
-            DataPathCounts counts, Map<Integer, String> proxies, Map<Integer, Endpoint> targets) {
+    public static List<FailureCount> of(DataPathCounts counts, Snapshot snapshot) {
         List<FailureCount> known = new ArrayList<>();
         for (DataPathCounts.Failures count : counts.failures()) {
-            String proxy = proxies.get(count.place().proxy());
-            Endpoint target = targets.get(count.place().target());
+            String proxy = snapshot.proxyNames().get(count.place().proxy());
+            Endpoint target = snapshot.targets().get(count.place().target());
             if (proxy != null && (target != null || count.place().target() == 0)) {
                 known.add(new FailureCount(proxy, Optional.ofNullable(target), count.failure(), count.connections()));
             }

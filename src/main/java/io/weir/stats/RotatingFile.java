@@ -104,7 +104,6 @@ final class RotatingFile implements AutoCloseable {
         if (end > 0 || size <= MAX_LINE_BYTES) {
             channel.truncate(size - tail.position() + end);
         }
-        channel.position(channel.size());
     }
 
     private void rotate(Path file) throws IOException {

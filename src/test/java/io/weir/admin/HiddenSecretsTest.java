@@ -33,7 +33,7 @@ class HiddenSecretsTest {
 
     @Test
     void sending_a_redacted_configuration_back_to_the_admin_api_keeps_the_secrets() {
-        Map<String, Object> shown = ConfigCodec.tree(RUNNING);
+        Map<String, Object> shown = HiddenSecrets.hide(RUNNING);
         assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
         Map<String, Object> json = asInJson(shown);
         assertThat(sent(json)).isEqualTo(RUNNING);
@@ -102,7 +102,7 @@ class HiddenSecretsTest {
     @Test
     void redacted_command_arguments_do_not_count_as_a_configuration_change() {
         Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
-        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(ConfigCodec.readOnlyTree(one)));
+        RunningConfig shown = RunningConfig.fromAdminApi(asInJson(HiddenSecrets.hideForReaders(one)));
 
         assertThat(shown.changesTo(one)).isEmpty();
         assertThat(shown.changesTo(withCommands("\"db\" [\"/bin/other\" \"s3cret\"]")))

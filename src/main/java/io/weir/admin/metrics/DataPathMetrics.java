@@ -99,7 +99,7 @@ final class DataPathMetrics {
         String help = "Failed connection attempts, by cause. The target labels are empty if no backend was chosen.";
         MetricFamily failed =
                 page.counter("lb_failed_connections_total", help, "proxy_name", "target_ip", "target_port", "failure");
-        for (FailureCount count : FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets())) {
+        for (FailureCount count : FailureCount.of(counts, snapshot)) {
             String ip = count.target().map(Endpoint::scopedAddress).orElse("");
             String port = count.target().map(Endpoint::portText).orElse("");
             String failure = count.failure().text();

@@ -73,9 +73,8 @@ final class MetricsPage extends Handler.Abstract {
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
             List<MetricFamily> families = metrics.families();
-            Optional<HeapShare.Lease> lease = readings.take(
-                    families.stream().mapToLong(MetricFamily::bytes).sum(),
-                    Duration.ofNanos(deadlineNanos - System.nanoTime()));
+            long bytes = families.stream().mapToLong(MetricFamily::bytes).sum();
+            Optional<HeapShare.Lease> lease = readings.take(bytes, Duration.ofNanos(deadlineNanos - System.nanoTime()));
             if (lease.isPresent()) {
                 return new Reading(families, lease.get());
             }

@@ -56,17 +56,13 @@ public final class MetricsServer implements AutoCloseable {
 
         @Override
         public void onOpened(Connection connection) {
-            watch(connection, 0);
-        }
-
-        private void watch(Connection connection, long sentBefore) {
-            server.getScheduler().schedule(() -> closeIfSlow(connection, sentBefore), timeout);
+            server.getScheduler().schedule(() -> closeIfSlow(connection, 0), timeout);
         }
 
         private void closeIfSlow(Connection connection, long sentBefore) {
             long sent = connection.getBytesOut();
             if (sent - sentBefore >= PROGRESS_BYTES) {
-                watch(connection, sent);
+                server.getScheduler().schedule(() -> closeIfSlow(connection, sent), timeout);
             } else {
                 connection.getEndPoint().close();
             }

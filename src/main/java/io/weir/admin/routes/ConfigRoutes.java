@@ -3,7 +3,7 @@ package io.weir.admin.routes;
 import static io.weir.admin.routes.RevisionRoutes.DRY_RUN;
 import static io.weir.admin.routes.RevisionRoutes.withDryRun;
 
-import io.weir.admin.ConfigCodec;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.ManagedNode.ReloadView;
@@ -63,6 +63,6 @@ public record ConfigRoutes(ManagedNode node) {
         Optional<Desired> applied = node.operations().status().desired();
         Desired desired =
                 applied.orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
-        return request.may(Route.Access.WRITE) ? ConfigCodec.tree(desired) : ConfigCodec.readOnlyTree(desired);
+        return request.may(Route.Access.WRITE) ? HiddenSecrets.hide(desired) : HiddenSecrets.hideForReaders(desired);
     }
 }

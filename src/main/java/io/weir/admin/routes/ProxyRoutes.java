@@ -204,14 +204,11 @@ public record ProxyRoutes(ManagedNode node) {
         String hostname = sniRoute(request).sniHostname();
         Proxy proxy = status(request).proxy();
         SniRoute route = ConfigParts.sniRoute(request.body(), node.settings(), proxy);
-        node.requireKnownFiles(route.group().targets().stream());
         if (!route.hostname().equals(hostname)) {
             String advice = "use the same name in the body, or add a route for the other name";
             throw HttpError.invalid("sni-hostname", "the path names " + hostname + "; " + advice);
         }
-        if (route.group().targets().size() > sniRoute(request).targets().size()) {
-            requireHeap(HeapNeed.of(route.group(), node.settings()));
-        }
+        requireAcceptable(route.group(), sniRoute(request).targets().size());
         node.operations().sniRoutes(proxy.name()).replace(route);
         return sniRoute(request);
     }

@@ -6,7 +6,6 @@ import io.weir.model.PemFile;
 import io.weir.model.UnusableFileException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -129,12 +128,10 @@ final class TlsFiles {
     private static PemFile read(Path file) {
         try {
             return PemFile.of(KeyFile.read(file));
-        } catch (NoSuchFileException e) {
-            throw new IllegalStateException("the TLS file " + file + " cannot be read: it does not exist", e);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException("the TLS file " + file + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {
-            throw new IllegalStateException("the TLS file " + file + " cannot be read: " + e.getMessage(), e);
+            throw new IllegalStateException("the TLS file " + file + " cannot be read: " + KeyFile.reason(e), e);
         }
     }
 }

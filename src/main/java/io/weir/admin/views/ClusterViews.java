@@ -7,9 +7,6 @@ import io.weir.api.ClusterStatus;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.NodeId;
 import io.weir.policy.FactCounts;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -143,10 +140,8 @@ public final class ClusterViews {
 
     public static Map<String, ClusterNodeView> nodes(Cluster cluster, Function<NodeId, List<String>> peerRoles) {
         ClusterStatus status = cluster.status();
-        Map<String, ClusterNodeView> nodes = new LinkedHashMap<>();
-        List<ClusterNode> sorted = new ArrayList<>(status.nodes());
-        sorted.sort(Comparator.comparing(ClusterNode::node));
-        for (ClusterNode node : sorted) {
+        Map<String, ClusterNodeView> nodes = new TreeMap<>();
+        for (ClusterNode node : status.nodes()) {
             NodeId id = node.node();
             boolean self = status.node().equals(Optional.of(id));
             ClusterNodeView view = new ClusterNodeView(

@@ -37,8 +37,7 @@ public record Diagnosis(
     private static final String SEE_EXPLAIN = " ('weir explain' shows the address)";
 
     public List<FailureCount> failureCounts() {
-        Snapshot snapshot = snapshots.get();
-        return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
+        return FailureCount.of(counts, snapshots.get());
     }
 
     public String meaning(FailedConnection failed) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.ConfigCodec;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
@@ -356,7 +356,7 @@ class ContractTest {
     @ParameterizedTest
     @MethodSource("examples")
     void the_example_configurations_match_the_configuration_schema(Path file) {
-        JsonNode json = ApiJson.node(ConfigCodec.tree(io.weir.config.ConfigFile.load(file)));
+        JsonNode json = ApiJson.node(HiddenSecrets.hide(io.weir.config.ConfigFile.load(file)));
         ObjectNode schema = MAPPER.createObjectNode().put("$ref", "#/components/schemas/Configuration");
         contract.assertFits(schema, json, file.toString());
     }

@@ -3,7 +3,7 @@ package io.weir.admin.openapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.ConfigCodec;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.Rig;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
@@ -129,7 +129,7 @@ class FuzzTest {
             assertThat(state(rig)).as(what).isEqualTo(before);
             assertThat(response.body()).as(what).doesNotContain("Exception", "\tat ", "io.weir", "java.");
         } else if (!state(rig).equals(before)) {
-            assertThat(ConfigCodec.tree(desired(rig.operations.status())))
+            assertThat(HiddenSecrets.hide(desired(rig.operations.status())))
                     .as(what)
                     .isNotNull();
         }
