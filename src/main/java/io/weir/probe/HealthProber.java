@@ -82,7 +82,7 @@ public final class HealthProber implements AutoCloseable {
         this.checker = checker;
         this.clock = clock;
         this.warnings = new LogPause(WARNING_INTERVAL, clock);
-        this.runner = new ScheduleRunner<>("weir-health", new Schedule<>(random, 0), clock, this::begin);
+        this.runner = new ScheduleRunner<>("weir-health", this, new Schedule<>(random, 0), clock, this::begin);
     }
 
     private static final class WatchedTarget {
@@ -143,29 +143,27 @@ public final class HealthProber implements AutoCloseable {
      * @param known returns the initial status of a new target, for example its status before a restart. If that status
      *     is healthy or unhealthy, the usual thresholds apply to changing it
      */
-    public void setTargets(
+    public synchronized void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
-        runner.locked(() -> {
-            paused.putAll(watched);
-            watched.keySet().retainAll(probes.keySet());
-            Map<ProxyTarget, Duration> intervals = new LinkedHashMap<>();
-            probes.forEach((target, probe) -> {
-                WatchedTarget entry = paused.get(target);
-                if (entry == null) {
-                    entry = new WatchedTarget(probe, known.apply(target));
-                }
-                watched.put(target, entry);
-                entry.setProbe(probe);
-                if (probe.check().type() == Type.NONE) {
-                    reportChange(target, entry);
-                } else {
-                    intervals.put(target, probe.check().interval());
-                }
-            });
-            paused.keySet().retainAll(remembered);
-            paused.keySet().removeAll(probes.keySet());
-            runner.setTasks(intervals);
+        paused.putAll(watched);
+        watched.keySet().retainAll(probes.keySet());
+        Map<ProxyTarget, Duration> intervals = new LinkedHashMap<>();
+        probes.forEach((target, probe) -> {
+            WatchedTarget entry = paused.get(target);
+            if (entry == null) {
+                entry = new WatchedTarget(probe, known.apply(target));
+            }
+            watched.put(target, entry);
+            entry.setProbe(probe);
+            if (probe.check().type() == Type.NONE) {
+                reportChange(target, entry);
+            } else {
+                intervals.put(target, probe.check().interval());
+            }
         });
+        paused.keySet().retainAll(remembered);
+        paused.keySet().removeAll(probes.keySet());
+        runner.setTasks(intervals);
     }
 
     /**
@@ -174,18 +172,16 @@ public final class HealthProber implements AutoCloseable {
      *
      * @return empty if this prober does not check the target
      */
-    public Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
-        return runner.locked(() -> {
-            WatchedTarget entry = watched.get(target);
-            if (entry == null || runner.isClosed()) {
-                return Optional.empty();
-            }
-            if (entry.probe.check().type() == Type.NONE) {
-                return Optional.of(checker.apply(entry.probe));
-            }
-            runner.beginNow(target);
-            return Optional.of(entry.running.minimalCompletionStage());
-        });
+    public synchronized Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
+        WatchedTarget entry = watched.get(target);
+        if (entry == null || runner.isClosed()) {
+            return Optional.empty();
+        }
+        if (entry.probe.check().type() == Type.NONE) {
+            return Optional.of(checker.apply(entry.probe));
+        }
+        runner.beginNow(target);
+        return Optional.of(entry.running.minimalCompletionStage());
     }
 
     /** Resets these targets to UNKNOWN and checks them now. A single result then decides each target's status. */
@@ -200,15 +196,15 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /** Rechecks at once each target whose last check failed because this host had no link or route to it. */
-    public void checkUnreachableTargets() {
-        runner.locked(() -> watched.forEach((target, entry) -> {
+    public synchronized void checkUnreachableTargets() {
+        watched.forEach((target, entry) -> {
             if (entry.last.orElse(null) instanceof CheckResult.Failed failed
                     && failed.error().isLocalFault()
                     && entry.probe.check().type() != Type.NONE) {
                 entry.hasRouteChanged = true;
                 runner.beginNow(target);
             }
-        }));
+        });
     }
 
     /** Reports the status of these targets to the {@link Sink} again, even though it has not changed. */
@@ -220,17 +216,15 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    public Map<ProxyTarget, Standing> standings() {
-        return runner.locked(() -> {
-            Map<ProxyTarget, Standing> all = HashMap.newHashMap(watched.size());
-            watched.forEach((target, entry) -> all.put(target, new Standing(entry.probe, entry.track, entry.last)));
-            return all;
-        });
+    public synchronized Map<ProxyTarget, Standing> standings() {
+        Map<ProxyTarget, Standing> all = HashMap.newHashMap(watched.size());
+        watched.forEach((target, entry) -> all.put(target, new Standing(entry.probe, entry.track, entry.last)));
+        return all;
     }
 
-    private void forEachWatched(Set<ProxyTarget> targets, BiConsumer<ProxyTarget, WatchedTarget> action) {
-        runner.locked(() -> targets.forEach(
-                target -> Optional.ofNullable(watched.get(target)).ifPresent(entry -> action.accept(target, entry))));
+    private synchronized void forEachWatched(Set<ProxyTarget> targets, BiConsumer<ProxyTarget, WatchedTarget> action) {
+        targets.forEach(
+                target -> Optional.ofNullable(watched.get(target)).ifPresent(entry -> action.accept(target, entry)));
     }
 
     private void begin(ProxyTarget target) {
@@ -254,11 +248,11 @@ public final class HealthProber implements AutoCloseable {
         entry.isOutdated = false;
         entry.hasRouteChanged = false;
         checker.apply(probe).thenAccept(result -> {
-            runner.locked(() -> {
+            synchronized (this) {
                 running--;
                 ended(target, entry, probe, result);
                 startWaiting();
-            });
+            }
             answer.complete(result);
         });
     }
@@ -321,7 +315,7 @@ public final class HealthProber implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         runner.close();
     }
 }

@@ -68,7 +68,7 @@ public final class NameWatch implements AutoCloseable {
         this.resolver = resolver;
         this.file = file.map(DnsCacheFile::new);
         this.time = time;
-        this.runner = new ScheduleRunner<>("weir-names", new Schedule<>(random, JITTER), clock, this::begin);
+        this.runner = new ScheduleRunner<>("weir-names", this, new Schedule<>(random, JITTER), clock, this::begin);
         this.stored = this.file.map(DnsCacheFile::read).orElseGet(TreeMap::new);
     }
 
@@ -92,13 +92,11 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /** Sets the memory limit for addresses. A DNS answer that would exceed the limit counts as a failed lookup. */
-    public void setRoom(AddressRoom other) {
-        runner.locked(() -> {
-            room = other;
-            heapUsed = watched.values().stream()
-                    .mapToLong(entry -> heapUse(entry.status))
-                    .sum();
-        });
+    public synchronized void setRoom(AddressRoom other) {
+        room = other;
+        heapUsed = watched.values().stream()
+                .mapToLong(entry -> heapUse(entry.status))
+                .sum();
     }
 
     /**
@@ -110,19 +108,17 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /** Sets the names to resolve, with the refresh interval of each. New names are looked up at once. */
-    public void setNames(Map<String, Duration> refresh) {
-        runner.locked(() -> {
-            watched.keySet().retainAll(refresh.keySet());
-            setRoom(room);
-            runner.setTasks(refresh);
-            refresh.keySet().forEach(host -> {
-                if (!watched.containsKey(host)) {
-                    WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
-                    watched.put(host, entry);
-                    heapUsed += heapUse(entry.status);
-                    runner.beginNow(host);
-                }
-            });
+    public synchronized void setNames(Map<String, Duration> refresh) {
+        watched.keySet().retainAll(refresh.keySet());
+        setRoom(room);
+        runner.setTasks(refresh);
+        refresh.keySet().forEach(host -> {
+            if (!watched.containsKey(host)) {
+                WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
+                watched.put(host, entry);
+                heapUsed += heapUse(entry.status);
+                runner.beginNow(host);
+            }
         });
     }
 
@@ -131,52 +127,45 @@ public final class NameWatch implements AutoCloseable {
      *
      * @param names maps each name to its current addresses. For an empty list, the cached addresses are kept
      */
-    public void keep(Map<String, List<IpAddress>> names) {
+    public synchronized void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
         known.replaceAll((host, addresses) -> addresses.isEmpty() ? stored.getOrDefault(host, List.of()) : addresses);
-        runner.locked(() -> {
-            boolean hasChanged = names.entrySet().stream()
-                    .anyMatch(name ->
-                            !name.getValue().isEmpty() && !name.getValue().equals(kept.get(name.getKey())));
-            kept = known;
-            if (hasChanged && !runner.isClosed()) {
-                save();
-            }
-        });
+        boolean hasChanged = names.entrySet().stream()
+                .anyMatch(name -> !name.getValue().isEmpty() && !name.getValue().equals(kept.get(name.getKey())));
+        kept = known;
+        if (hasChanged && !runner.isClosed()) {
+            save();
+        }
     }
 
     /** The last known addresses of a host name that was passed to {@link #keep}; empty for any other name. */
-    public List<IpAddress> kept(String host) {
-        return runner.locked(() -> kept.getOrDefault(host, List.of()));
+    public synchronized List<IpAddress> kept(String host) {
+        return kept.getOrDefault(host, List.of());
     }
 
     /** Returns a future for the result of a name's first lookup; empty if the name is not watched. */
-    public Optional<CompletableFuture<NameStatus>> firstLookup(String host) {
-        return runner.locked(() -> Optional.ofNullable(watched.get(host)).map(entry -> entry.first.copy()));
+    public synchronized Optional<CompletableFuture<NameStatus>> firstLookup(String host) {
+        return Optional.ofNullable(watched.get(host)).map(entry -> entry.first.copy());
     }
 
     /** Looks a name up now, or returns the result of a running lookup. Returns empty if the name is not watched. */
-    public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-        return runner.locked(() -> {
-            WatchedName entry = watched.get(host);
-            if (entry == null || runner.isClosed()) {
-                return Optional.empty();
-            }
-            runner.beginNow(host);
-            return Optional.of(entry.running.minimalCompletionStage());
-        });
+    public synchronized Optional<CompletionStage<NameStatus>> resolveNow(String host) {
+        WatchedName entry = watched.get(host);
+        if (entry == null || runner.isClosed()) {
+            return Optional.empty();
+        }
+        runner.beginNow(host);
+        return Optional.of(entry.running.minimalCompletionStage());
     }
 
-    public Optional<NameStatus> status(String host) {
-        return runner.locked(() -> Optional.ofNullable(watched.get(host)).map(entry -> entry.status));
+    public synchronized Optional<NameStatus> status(String host) {
+        return Optional.ofNullable(watched.get(host)).map(entry -> entry.status);
     }
 
-    public SortedMap<String, NameStatus> statuses() {
-        return runner.locked(() -> {
-            SortedMap<String, NameStatus> all = new TreeMap<>();
-            watched.forEach((host, entry) -> all.put(host, entry.status));
-            return all;
-        });
+    public synchronized SortedMap<String, NameStatus> statuses() {
+        SortedMap<String, NameStatus> all = new TreeMap<>();
+        watched.forEach((host, entry) -> all.put(host, entry.status));
+        return all;
     }
 
     private void begin(String host) {
@@ -184,12 +173,11 @@ public final class NameWatch implements AutoCloseable {
         if (entry != null) {
             CompletableFuture<NameStatus> ended = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
             entry.running = ended;
-            resolver.resolve(host)
-                    .thenAccept(answer -> ended.complete(runner.locked(() -> answered(host, entry, answer))));
+            resolver.resolve(host).thenAccept(answer -> ended.complete(answered(host, entry, answer)));
         }
     }
 
-    private NameStatus answered(String host, WatchedName entry, Answer answer) {
+    private synchronized NameStatus answered(String host, WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         entry.status = after(entry, answer);
         if (runner.isClosed() || watched.get(host) != entry) {
@@ -268,12 +256,12 @@ public final class NameWatch implements AutoCloseable {
 
     private void write(DnsCacheFile to) {
         Optional<SortedMap<String, List<IpAddress>>> names;
-        while ((names = runner.locked(this::takeUnsaved)).isPresent()) {
+        while ((names = takeUnsaved()).isPresent()) {
             to.write(names.get());
         }
     }
 
-    private Optional<SortedMap<String, List<IpAddress>>> takeUnsaved() {
+    private synchronized Optional<SortedMap<String, List<IpAddress>>> takeUnsaved() {
         if (!unsaved) {
             saving = CompletableFuture.completedFuture(null);
             return Optional.empty();
@@ -287,7 +275,11 @@ public final class NameWatch implements AutoCloseable {
     /** Stops resolving names, and waits until the cache file is written. */
     @Override
     public void close() {
-        runner.close();
-        runner.locked(() -> saving).join();
+        CompletableFuture<Void> lastWrite;
+        synchronized (this) {
+            runner.close();
+            lastWrite = saving;
+        }
+        lastWrite.join();
     }
 }

@@ -68,7 +68,9 @@ class HealthProberTest {
                 while (!pending.isEmpty() && pending.peek().at <= now) {
                     pending.remove().what.run();
                 }
-                prober.runner.runOnce();
+                synchronized (prober) {
+                    prober.runner.runOnce();
+                }
             }
         }
 

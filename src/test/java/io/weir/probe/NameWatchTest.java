@@ -75,7 +75,9 @@ class NameWatchTest {
 
         void pass(NameWatch watch, long seconds) {
             for (long end = now + seconds * SECOND; now < end; now += SECOND / 10) {
-                watch.runner.runOnce();
+                synchronized (watch) {
+                    watch.runner.runOnce();
+                }
             }
         }
     }
