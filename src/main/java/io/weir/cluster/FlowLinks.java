@@ -23,7 +23,7 @@ final class FlowLinks implements AutoCloseable {
 
     private final Links links;
     private final Map<NodeId, Route> routes = new HashMap<>();
-    private Optional<Replication> replication = Optional.empty();
+    private volatile Optional<Replication> replication = Optional.empty();
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
     /** The link to one peer process. {@code up} is the link state that was last reported to {@link Replication}. */
@@ -121,13 +121,9 @@ final class FlowLinks implements AutoCloseable {
     void frame(NodeId peer, byte[] frame) {
         if (PersistenceFrames.isPersistenceFrame(frame)) {
             persistence.ifPresent(exchange -> exchange.receive(frame));
-            return;
+        } else {
+            replication.ifPresent(listener -> listener.frame(peer, frame));
         }
-        Optional<Replication> listener;
-        synchronized (this) {
-            listener = replication;
-        }
-        listener.ifPresent(there -> there.frame(peer, frame));
     }
 
     /** Adapts a connection to the {@link PeerLink} interface. Frames are refused while the connection is down. */

@@ -56,8 +56,9 @@ record Dialer(IpAddress bind, LinkContext context) {
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
             // A truncated handshake does not count as a refusal, because the peer may just be stopping or overloaded.
-            if (refused.refusal() != LinkRefusal.TRUNCATED) {
-                context.refusals().add(refused.refusal(), refused.peer().orElse("the node at " + address));
+            // requireIntendedPeer() has already counted a wrong node.
+            if (refused.refusal() != LinkRefusal.TRUNCATED && refused.refusal() != LinkRefusal.WRONG_NODE) {
+                context.refusals().add(refused.refusal(), "the node at " + address);
             }
             throw refused;
         } catch (IOException | RuntimeException failed) {
@@ -85,9 +86,11 @@ record Dialer(IpAddress bind, LinkContext context) {
             case WANTED -> {}
             case MEMBER_ELSEWHERE ->
                 throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
-            case WRONG_NODE ->
-                throw new RefusedLinkException(
-                        LinkRefusal.WRONG_NODE, peer + ", which answered a call to " + nameOf(dialed) + ",");
+            case WRONG_NODE -> {
+                String description = peer + ", which answered a call to " + nameOf(dialed) + ",";
+                context.refusals().add(LinkRefusal.WRONG_NODE, description);
+                throw new RefusedLinkException(LinkRefusal.WRONG_NODE);
+            }
         }
     }
 

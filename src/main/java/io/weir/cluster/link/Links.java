@@ -99,12 +99,7 @@ public final class Links implements AutoCloseable {
     }
 
     private OutgoingLink connectOnDemand(Route route) {
-        return new OutgoingLink(route.destination, route.kind, false, dialer, new OutgoingLink.Listener() {
-            @Override
-            public void failed(String reason) {
-                LOG.debug("cluster: no {} link to {}: {}", route.kind, dialer.nameOf(route.destination), reason);
-            }
-        });
+        return new OutgoingLink(route.destination, route.kind, false, dialer, new OutgoingLink.Listener() {});
     }
 
     /** Opens a link that reconnects until {@link #release} is called. */

@@ -36,9 +36,6 @@ public final class OutgoingLink implements AutoCloseable {
 
         /** The connection broke. Queued frames and frames in flight may have been lost. */
         default void down() {}
-
-        /** The peer could not be reached or failed the handshake. */
-        default void failed(String reason) {}
     }
 
     private final DialTarget destination;
@@ -170,7 +167,7 @@ public final class OutgoingLink implements AutoCloseable {
                 // behind it is down. A handshake timeout may only mean that the peer is slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
-                listener.failed(reason);
+                LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);
             }
         } finally {
             current = Optional.empty();

@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,7 +92,6 @@ class LinkSecurityTest {
         Links to = node("listener");
         Links from = node("sender");
         AtomicInteger downs = new AtomicInteger();
-        AtomicReference<String> why = new AtomicReference<>("");
         PeerAddress there = address(to).address();
         OutgoingLink right =
                 from.keep(DialTarget.node(new NodeId("listener"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
@@ -104,14 +102,9 @@ class LinkSecurityTest {
                 });
         Await.until("frames reach the member", () -> right.offer(number(1)) && !arrived.isEmpty());
         OutgoingLink wrong =
-                from.keep(DialTarget.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
-                    @Override
-                    public void failed(String reason) {
-                        why.set(reason);
-                    }
-                });
+                from.keep(DialTarget.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {});
         Await.until("it is refused more than once", () -> from.refused(LinkRefusal.WRONG_NODE) > 1);
-        assertThat(why).hasValue("is not the node that was called");
+        assertThat(wrong.failure()).hasValue("is not the node that was called");
         assertThat(wrong.offer(number(2))).isFalse();
         assertThat(right.offer(number(3))).isTrue();
         assertThat(downs).hasValue(0);
