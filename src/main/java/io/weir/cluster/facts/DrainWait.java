@@ -45,7 +45,7 @@ public final class DrainWait {
     private boolean isShared;
     private final boolean flowsAreTakenOver;
     private final FactNetwork network;
-    private final FactListener listener;
+    private final EngineFactListener listener;
     private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
     /** For each live peer, whether it takes part in cluster-wide drains. */
@@ -58,7 +58,7 @@ public final class DrainWait {
     private long holdMs = MIN_HOLD_MS;
     private Predicate<NodeId> hasUnclaimedFlows = _ -> false;
 
-    DrainWait(boolean isShared, boolean flowsAreTakenOver, FactNetwork network, FactListener listener) {
+    DrainWait(boolean isShared, boolean flowsAreTakenOver, FactNetwork network, EngineFactListener listener) {
         this.isShared = isShared;
         this.flowsAreTakenOver = flowsAreTakenOver;
         this.network = network;

@@ -15,13 +15,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Passes the target state that was received from peers to the engine and to this node's health checks. */
+/** Passes the peers' target state to the engine and to this node's health checks. Neither may block. */
 public record EngineFactListener(
-        NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks)
-        implements FactListener {
+        NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 
-    @Override
-    public void learned(Map<FactKey, SharedFact> facts) {
+    /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
+    void learned(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();
         Map<ProxyTarget, SharedFact.Drain> drains = new HashMap<>();
@@ -38,28 +37,26 @@ public record EngineFactListener(
                 self, health, circuits, drains, forced, Map.of(), Map.of(), Optional.empty(), Set.of(), names));
     }
 
-    @Override
-    public void participants(Set<NodeId> peers) {
+    /** Reports the peers that take part in drains. A drain waits for the connections on all of these peers to end. */
+    void participants(Set<NodeId> peers) {
         engine.accept(ClusterUpdate.ofDraining(self, peers));
     }
 
-    @Override
-    public void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
+    /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */
+    void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
         engine.accept(ClusterUpdate.ofCounts(self, target, new PeersCounted(drain, connections)));
     }
 
-    @Override
-    public void checkAnew(Set<ProxyTarget> targets) {
+    void checkAnew(Set<ProxyTarget> targets) {
         checks.get().checkAnew(targets);
     }
 
-    @Override
-    public void unshared(Set<Kind> kinds) {
+    /** Reports that these kinds of state are no longer shared, so that the received state should be discarded. */
+    void unshared(Set<Kind> kinds) {
         engine.accept(ClusterUpdate.without(self, kinds));
     }
 
-    @Override
-    public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
+    void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.get().checkedElsewhere(targets);
     }
 }

@@ -35,7 +35,7 @@ public final class FactExchange {
 
     private final long interval;
     private final RandomGenerator random;
-    private final FactListener listener;
+    private final EngineFactListener listener;
     private final FactStore store;
     private final LocalDecisions local;
     private final DrainWait drains;
@@ -54,7 +54,7 @@ public final class FactExchange {
             Sync sync,
             Duration interval,
             FactNetwork network,
-            FactListener listener,
+            EngineFactListener listener,
             RandomGenerator random,
             ClockReading start) {
         this.shared = sharedKinds(sync);

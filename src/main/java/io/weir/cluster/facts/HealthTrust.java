@@ -28,12 +28,12 @@ final class HealthTrust {
     private final FactPeers peers;
     private final FactStore store;
     private final LocalDecisions local;
-    private final FactListener listener;
+    private final EngineFactListener listener;
     private boolean isHealthShared;
 
     private final Set<NodeId> peersNotSharingHealth = new TreeSet<>();
 
-    HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, FactListener listener) {
+    HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, EngineFactListener listener) {
         this.assignment = new CheckAssignment(local.self, sync.checkers(), this::reassigned);
         this.isHealthShared = sync.health();
         this.peers = peers;

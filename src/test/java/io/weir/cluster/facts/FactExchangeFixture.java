@@ -1,6 +1,7 @@
 package io.weir.cluster.facts;
 
 import io.weir.cluster.facts.FactFrame.AgedFact;
+import io.weir.engine.facts.ClusterUpdate;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Sets up one node that exchanges facts (the health, drain and circuit breaker state of targets) with one peer. Records
@@ -34,37 +36,29 @@ abstract class FactExchangeFixture {
     final List<FactFrame> gossiped = new ArrayList<>();
     final News news = new News();
 
-    static final class News implements FactListener {
-        final List<Map<FactKey, SharedFact>> learned = new ArrayList<>();
+    static final class News implements LocalChecks {
+        final List<ClusterUpdate> learned = new ArrayList<>();
         final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
         Set<NodeId> participants = Set.of();
         Set<ProxyTarget> doubted = Set.of();
         Set<Kind> unshared = Set.of();
         Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
 
-        @Override
-        public void learned(Map<FactKey, SharedFact> facts) {
-            learned.add(facts);
-        }
-
-        @Override
-        public void participants(Set<NodeId> peers) {
-            participants = peers;
-        }
-
-        @Override
-        public void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
-            drainCounts.add(connections);
+        void update(ClusterUpdate update) {
+            if (update.draining().isPresent()) {
+                participants = new TreeSet<>(update.draining().get());
+            } else if (!update.counts().isEmpty()) {
+                update.counts().values().forEach(counted -> drainCounts.add(counted.connections()));
+            } else if (!update.unshared().isEmpty()) {
+                unshared = update.unshared();
+            } else {
+                learned.add(update);
+            }
         }
 
         @Override
         public void checkAnew(Set<ProxyTarget> targets) {
             doubted = targets;
-        }
-
-        @Override
-        public void unshared(Set<Kind> kinds) {
-            unshared = kinds;
         }
 
         @Override
@@ -85,8 +79,9 @@ abstract class FactExchangeFixture {
                 return sent.add(read(frame));
             }
         };
+        EngineFactListener listener = new EngineFactListener(SELF, NodeId::name, news::update, () -> news);
         FactExchange exchange =
-                new FactExchange(SELF, sync, Duration.ofSeconds(10), network, news, new Random(1), at(0));
+                new FactExchange(SELF, sync, Duration.ofSeconds(10), network, listener, new Random(1), at(0));
         exchange.configured(Set.of(TARGET), at(0));
         exchange.up(PEER, at(0));
         sent.clear();
