@@ -49,11 +49,10 @@ final class PeerSearch {
     }
 
     List<PeerAddress> next(boolean hasPeers, Links links) {
-        IsolationAlarm.Change change =
-                isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
-        if (change == IsolationAlarm.Change.ALONE) {
+        boolean hasChanged = isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
+        if (hasChanged && isolation.isRaised()) {
             alone(links).ifPresent(message -> LOG.warn("cluster: {}", message));
-        } else if (change == IsolationAlarm.Change.OVER && hasPeers) {
+        } else if (hasChanged && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
         joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
@@ -85,12 +84,6 @@ final class PeerSearch {
     /** Signals that this node has no peers. The alarm is delayed, as nodes that start together need time to meet. */
     static final class IsolationAlarm {
 
-        enum Change {
-            NONE,
-            ALONE,
-            OVER
-        }
-
         private final long delayNanos;
         private long since;
         private boolean alone = true;
@@ -101,17 +94,15 @@ final class PeerSearch {
             this.since = nowNanos;
         }
 
-        synchronized Change update(boolean isAlone, long now) {
+        /** Returns whether {@link #isRaised} has changed. */
+        synchronized boolean update(boolean isAlone, long now) {
             if (isAlone && !alone) {
                 since = now;
             }
             alone = isAlone;
-            boolean isOverdue = alone && now - since >= delayNanos;
-            if (isOverdue == raised) {
-                return Change.NONE;
-            }
-            raised = isOverdue;
-            return isOverdue ? Change.ALONE : Change.OVER;
+            boolean wasRaised = raised;
+            raised = alone && now - since >= delayNanos;
+            return raised != wasRaised;
         }
 
         boolean isRaised() {

@@ -3,7 +3,6 @@ package io.weir.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.PeerSearch.IsolationAlarm;
-import io.weir.cluster.PeerSearch.IsolationAlarm.Change;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -16,13 +15,13 @@ class IsolationAlarmTest {
     /** The alarm is raised only once, and is cleared when a peer is found. */
     @Test
     void an_isolated_node_raises_the_alarm_after_a_delay() {
-        assertThat(alarm.update(true, START + 99)).isEqualTo(Change.NONE);
+        assertThat(alarm.update(true, START + 99)).isFalse();
         assertThat(alarm.isRaised()).isFalse();
-        assertThat(alarm.update(true, START + 100)).isEqualTo(Change.ALONE);
-        assertThat(alarm.update(true, START + 1000)).isEqualTo(Change.NONE);
+        assertThat(alarm.update(true, START + 100)).isTrue();
+        assertThat(alarm.update(true, START + 1000)).isFalse();
         assertThat(alarm.isRaised()).isTrue();
-        assertThat(alarm.update(false, START + 1001)).isEqualTo(Change.OVER);
-        assertThat(alarm.update(false, START + 1002)).isEqualTo(Change.NONE);
+        assertThat(alarm.update(false, START + 1001)).isTrue();
+        assertThat(alarm.update(false, START + 1002)).isFalse();
         assertThat(alarm.isRaised()).isFalse();
     }
 
@@ -30,14 +29,15 @@ class IsolationAlarmTest {
     void a_node_that_loses_all_peers_a_second_time_raises_the_alarm_after_a_delay() {
         alarm.update(true, START + 100);
         alarm.update(false, START + 500);
-        assertThat(alarm.update(true, START + 600)).isEqualTo(Change.NONE);
-        assertThat(alarm.update(true, START + 699)).isEqualTo(Change.NONE);
-        assertThat(alarm.update(true, START + 700)).isEqualTo(Change.ALONE);
+        assertThat(alarm.update(true, START + 600)).isFalse();
+        assertThat(alarm.update(true, START + 699)).isFalse();
+        assertThat(alarm.update(true, START + 700)).isTrue();
+        assertThat(alarm.isRaised()).isTrue();
     }
 
     @Test
     void the_isolation_alarm_is_not_raised_if_a_peer_is_found_before_the_delay_ends() {
-        assertThat(alarm.update(true, START + 50)).isEqualTo(Change.NONE);
-        assertThat(alarm.update(false, START + 500)).isEqualTo(Change.NONE);
+        assertThat(alarm.update(true, START + 50)).isFalse();
+        assertThat(alarm.update(false, START + 500)).isFalse();
     }
 }
