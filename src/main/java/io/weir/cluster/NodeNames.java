@@ -1,10 +1,8 @@
 package io.weir.cluster;
 
 import io.weir.cluster.link.Identity;
+import io.weir.linux.KernelFile;
 import io.weir.model.NodeId;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Optional;
@@ -16,19 +14,15 @@ import java.util.SequencedMap;
  */
 public final class NodeNames {
 
-    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
-
     private static final int MAX_HOST_NAMES = 1024;
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
 
     /** Reads /proc, because InetAddress.getLocalHost() would query DNS. */
     public static Optional<String> ofThisHost() {
-        try {
-            return Optional.of(Files.readString(HOST_NAME).strip());
-        } catch (IOException unknown) {
-            return Optional.empty();
-        }
+        return KernelFile.lines("/proc/sys/kernel/hostname").stream()
+                .findFirst()
+                .map(String::strip);
     }
 
     synchronized void met(Identity node) {

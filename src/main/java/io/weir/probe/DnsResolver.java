@@ -2,13 +2,10 @@ package io.weir.probe;
 
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.net.SocketTimeoutException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +56,7 @@ public final class DnsResolver implements NameResolver {
     private static final int PLAIN_UDP_BYTES = 512;
 
     private final HostsFile hosts;
-    private Optional<FileTime> configured = Optional.empty();
+    private Optional<HostsFile.Version> configured = Optional.empty();
     private Optional<LookupSession> session = Optional.empty();
 
     public DnsResolver() {
@@ -97,22 +94,14 @@ public final class DnsResolver implements NameResolver {
     }
 
     private synchronized LookupSession session() {
-        Optional<FileTime> modified = modified();
-        if (session.isEmpty() || !modified.equals(configured)) {
+        Optional<HostsFile.Version> version = HostsFile.versionOf(RESOLV_CONF);
+        if (session.isEmpty() || !version.equals(configured)) {
             ResolverConfig.refresh();
-            configured = modified;
+            configured = version;
             ResolverConfig config = ResolverConfig.getCurrentConfig();
             session = Optional.of(session(config, new ExtendedResolver(servers(config))));
         }
         return session.get();
-    }
-
-    private static Optional<FileTime> modified() {
-        try {
-            return Optional.of(Files.getLastModifiedTime(RESOLV_CONF));
-        } catch (IOException absent) {
-            return Optional.empty();
-        }
     }
 
     private static Resolver[] servers(ResolverConfig config) {

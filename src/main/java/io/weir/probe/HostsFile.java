@@ -47,6 +47,10 @@ final class HostsFile {
     }
 
     Optional<Version> version() {
+        return versionOf(file);
+    }
+
+    static Optional<Version> versionOf(Path file) {
         try {
             BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
             return Optional.of(
