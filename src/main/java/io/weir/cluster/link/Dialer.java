@@ -43,12 +43,15 @@ record Dialer(IpAddress bind, LinkContext context) {
             connect(channel.socket(), bind, remote);
             onAccepted.run();
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            Session session = context.handshake(List.of())
-                    .call(
-                            kind,
-                            peer -> requireIntendedPeer(destination, peer),
-                            new BufferedInputStream(channel.socket().getInputStream(), BUFFER_BYTES),
-                            new BufferedOutputStream(channel.socket().getOutputStream(), BUFFER_BYTES));
+            Handshake handshake = context.handshake(List.of());
+            Session session = handshake.call(
+                    kind,
+                    peer -> {
+                        requireIntendedPeer(destination, peer);
+                        return handshake.self();
+                    },
+                    new BufferedInputStream(channel.socket().getInputStream(), BUFFER_BYTES),
+                    new BufferedOutputStream(channel.socket().getOutputStream(), BUFFER_BYTES));
             if (!deadline.cancel(false)) {
                 throw new SocketTimeoutException("no answer in " + HANDSHAKE_TIMEOUT_MILLIS + " ms");
             }

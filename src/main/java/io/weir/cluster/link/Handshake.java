@@ -6,7 +6,6 @@ import java.io.OutputStream;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /**
  * The handshake between the node that opens a connection (caller) and the node that accepts it (called):
@@ -37,9 +36,9 @@ record Handshake(
     /** The limit is low, because the sender of an identity may not be authenticated yet. */
     private static final int MAX_IDENTITY_BYTES = 1024;
 
-    /** Aborts the handshake by throwing an exception if the wrong node has answered. */
-    interface AnswerCheck {
-        void require(Identity answering) throws IOException;
+    /** Returns the identity to send to the node that has answered, or throws if that node is the wrong one. */
+    interface Introduction {
+        Identity to(Identity answering) throws IOException;
     }
 
     Handshake(Identity self, Keyring keyring, boolean requireForwardSecrecy, SecureRandom random) {
@@ -51,14 +50,7 @@ record Handshake(
      *
      * @throws RefusedLinkException if the peer fails the handshake, or the two nodes share no key
      */
-    Session call(LinkKind kind, AnswerCheck check, InputStream in, OutputStream out) throws IOException {
-        return call(kind, check, _ -> self, in, out);
-    }
-
-    /** @param introduction given the peer's identity, returns the identity that this node sends to the peer */
-    Session call(
-            LinkKind kind, AnswerCheck check, UnaryOperator<Identity> introduction, InputStream in, OutputStream out)
-            throws IOException {
+    Session call(LinkKind kind, Introduction introduction, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.of(kind, keyring, random);
         out.write(hello.bytes());
         out.flush();
@@ -76,9 +68,8 @@ record Handshake(
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(MAX_IDENTITY_BYTES));
-        check.require(peer); // check first, so that a wrong node never receives this node's identity
-        writer.send(new EncryptedFrame(
-                EncryptedFrame.Type.IDENTITY, introduction.apply(peer).bytes()));
+        Identity own = introduction.to(peer); // throws before a wrong node can receive this node's identity
+        writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, own.bytes()));
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
     }
 

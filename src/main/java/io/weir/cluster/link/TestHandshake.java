@@ -10,7 +10,6 @@ import java.net.Socket;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.function.UnaryOperator;
 
 /**
  * Tests connectivity to a node with a handshake, without joining the cluster. The handshake runs to its end, because a
@@ -58,10 +57,10 @@ public final class TestHandshake {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
         // Claim the remote node's address as ours. This keeps that node from connecting back to this host.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
-        UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
+        Handshake.Introduction atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         var in = new BufferedInputStream(socket.getInputStream());
         var out = new BufferedOutputStream(socket.getOutputStream());
         return new Handshake(self, security.keyring(), security.requireForwardSecrecy(), new SecureRandom())
-                .call(LinkKind.CONTROL, _ -> {}, atItsAddress, in, out);
+                .call(LinkKind.CONTROL, atItsAddress, in, out);
     }
 }

@@ -176,7 +176,7 @@ class FirstVersionTest {
 
     private Session caller(boolean requireForwardSecrecy) throws IOException {
         return Pair.handshake(Pair.CALLER, Pair.ONE, requireForwardSecrecy)
-                .call(LinkKind.FLOWS, _ -> {}, toCaller.out, toCalled.in);
+                .call(LinkKind.FLOWS, _ -> Pair.CALLER, toCaller.out, toCalled.in);
     }
 
     @Test

@@ -115,7 +115,7 @@ class HandshakeTest {
                 () -> Pair.handshake(Pair.CALLER, Pair.ONE)
                         .call(
                                 LinkKind.CONTROL,
-                                _ -> {},
+                                _ -> Pair.CALLER,
                                 new ByteArrayInputStream(join(reply, frame)),
                                 new ByteArrayOutputStream()));
     }
@@ -126,7 +126,11 @@ class HandshakeTest {
         refused(
                 LinkRefusal.NO_KEY,
                 () -> Pair.handshake(Pair.CALLER, Pair.ONE)
-                        .call(LinkKind.CONTROL, _ -> {}, new ByteArrayInputStream(reply), new ByteArrayOutputStream()));
+                        .call(
+                                LinkKind.CONTROL,
+                                _ -> Pair.CALLER,
+                                new ByteArrayInputStream(reply),
+                                new ByteArrayOutputStream()));
     }
 
     /**

@@ -131,7 +131,7 @@ class KeyExchangeTest {
                 () -> counting(Pair.CALLER)
                         .call(
                                 LinkKind.FLOWS,
-                                _ -> {},
+                                _ -> Pair.CALLER,
                                 new ByteArrayInputStream(recorded),
                                 new ByteArrayOutputStream()));
         assertThat(publicKeyOperations).hasValue(0);

@@ -62,7 +62,7 @@ final class Pair {
     static Pair of(Handshake caller, Handshake called, RecentNonces nonces, Pipe toCalled, Pipe toCaller)
             throws IOException {
         CompletableFuture<Session> calling =
-                async(toCalled.in, () -> caller.call(LinkKind.FLOWS, _ -> {}, toCaller.out, toCalled.in));
+                async(toCalled.in, () -> caller.call(LinkKind.FLOWS, _ -> caller.self(), toCaller.out, toCalled.in));
         CompletableFuture<Session> answering =
                 async(toCaller.in, () -> called.answer(nonces, () -> {}, toCalled.out, toCaller.in));
         Session answered = get(answering);
