@@ -248,28 +248,18 @@ public final class NameWatch implements AutoCloseable {
 
     /** Writes the cache file on a background thread. If a write is in progress, another write follows it. */
     private void save() {
-        unsaved = true;
-        if (file.isPresent() && saving.isDone()) {
-            saving = CompletableFuture.runAsync(() -> write(file.get()), Thread::startVirtualThread);
+        if (file.isPresent() && !unsaved) {
+            unsaved = true;
+            saving = saving.exceptionally(_ -> null)
+                    .thenRunAsync(() -> file.get().write(takeUnsaved()), Thread::startVirtualThread);
         }
     }
 
-    private void write(DnsCacheFile to) {
-        Optional<SortedMap<String, List<IpAddress>>> names;
-        while ((names = takeUnsaved()).isPresent()) {
-            to.write(names.get());
-        }
-    }
-
-    private synchronized Optional<SortedMap<String, List<IpAddress>>> takeUnsaved() {
-        if (!unsaved) {
-            saving = CompletableFuture.completedFuture(null);
-            return Optional.empty();
-        }
+    private synchronized SortedMap<String, List<IpAddress>> takeUnsaved() {
         unsaved = false;
         SortedMap<String, List<IpAddress>> names = new TreeMap<>(kept);
         watched.forEach((host, entry) -> names.put(host, entry.status.addresses()));
-        return Optional.of(names);
+        return names;
     }
 
     /** Stops resolving names, and waits until the cache file is written. */
