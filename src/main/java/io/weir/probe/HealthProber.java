@@ -82,7 +82,7 @@ public final class HealthProber implements AutoCloseable {
         this.checker = checker;
         this.clock = clock;
         this.warnings = new LogPause(WARNING_INTERVAL, clock);
-        this.runner = new ScheduleRunner<>("weir-health", this, new Schedule<>(random, 0), clock, this::begin);
+        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, 0), clock, this::begin);
     }
 
     private static final class WatchedTarget {
@@ -131,7 +131,7 @@ public final class HealthProber implements AutoCloseable {
     }
 
     public HealthProber start() {
-        runner.start();
+        runner.start("weir-health");
         return this;
     }
 

@@ -68,7 +68,7 @@ public final class NameWatch implements AutoCloseable {
         this.resolver = resolver;
         this.file = file.map(DnsCacheFile::new);
         this.time = time;
-        this.runner = new ScheduleRunner<>("weir-names", this, new Schedule<>(random, JITTER), clock, this::begin);
+        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, JITTER), clock, this::begin);
         this.stored = this.file.map(DnsCacheFile::read).orElseGet(TreeMap::new);
     }
 
@@ -87,7 +87,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     public NameWatch start() {
-        runner.start();
+        runner.start("weir-names");
         return this;
     }
 

@@ -14,7 +14,6 @@ import java.util.function.LongSupplier;
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 
-    private final String name;
     private final Schedule<K> schedule;
     private final LongSupplier clock;
     private final Consumer<K> begin;
@@ -25,16 +24,15 @@ final class ScheduleRunner<K> implements AutoCloseable {
      * @param clock the time in nanoseconds
      * @param begin starts a task under the lock, without blocking. The task must call {@link #done} when it ends
      */
-    ScheduleRunner(String name, Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
-        this.name = name;
+    ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
         this.owner = owner;
         this.schedule = schedule;
         this.clock = clock;
         this.begin = begin;
     }
 
-    void start() {
-        Thread.ofPlatform().name(name).daemon().start(() -> Interrupts.await(this::run));
+    void start(String threadName) {
+        Thread.ofPlatform().name(threadName).daemon().start(() -> Interrupts.await(this::run));
     }
 
     void setTasks(Map<K, Duration> wanted) {
