@@ -23,6 +23,7 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Target;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -236,7 +237,9 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     private Set<Integer> distinct(Slots filled) {
-        return distinct.computeIfAbsent(filled, key -> new TreeSet<>(key.targets()));
+        return distinct.computeIfAbsent(
+                filled,
+                key -> new TreeSet<>(Arrays.stream(key.toArray()).boxed().toList()));
     }
 
     public List<Write> takeWrites() {

@@ -27,6 +27,7 @@ import io.weir.stats.HelloOutcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -154,8 +155,9 @@ public final class PinnedStatus {
 
     private static void addShares(Image image, Slots slots, Map<String, Double> shares) {
         Map<Integer, Integer> counts = new HashMap<>();
-        slots.targets().forEach(index -> counts.merge(index, 1, Integer::sum));
-        double part = 100.0 / slots.targets().size();
+        int[] targets = slots.toArray();
+        Arrays.stream(targets).forEach(index -> counts.merge(index, 1, Integer::sum));
+        double part = 100.0 / targets.length;
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));

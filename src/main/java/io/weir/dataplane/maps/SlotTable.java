@@ -64,7 +64,7 @@ final class SlotTable implements AutoCloseable {
         for (int i = 0; i < targets.length; i++) {
             targets[i] = Short.toUnsignedInt(slots.readShort(slice.offset() + i));
         }
-        return Image.Slots.of(targets, members.draining(slice));
+        return new Image.Slots(targets, members.draining(slice));
     }
 
     private int index(Image.GroupKey key) {

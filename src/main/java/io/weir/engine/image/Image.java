@@ -8,13 +8,11 @@ import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
-import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.RandomAccess;
 import java.util.Set;
 
 /**
@@ -69,28 +67,45 @@ public record Image(
         public static final Slice EMPTY = new Slice(0, 0);
     }
 
-    /**
-     * The contents of a Maglev table, which has one target index per slot. The indices are stored unboxed, because a
-     * boxed table of 655,373 slots would take 13 MB.
-     *
-     * @param staying the draining targets, which have no slot but keep their existing UDP flows
-     */
-    public record Slots(List<Integer> targets, List<Integer> staying) {
-        public Slots {
-            targets = PackedIndices.copyOf(targets);
-            staying = staying.isEmpty() ? List.of() : staying.stream().sorted().toList();
+    /** The contents of a Maglev table, which has one target index per slot. */
+    public static final class Slots {
+
+        /** Unboxed, because a boxed table of 655,373 slots would take 13 MB. */
+        private final int[] targets;
+
+        private final List<Integer> staying;
+        private final int hash;
+
+        public Slots(int[] targets, List<Integer> staying) {
+            this.targets = targets.clone();
+            this.staying =
+                    staying.isEmpty() ? List.of() : staying.stream().sorted().toList();
+            this.hash = Arrays.hashCode(targets);
         }
 
         public static Slots of(int... targets) {
-            return of(targets, List.of());
-        }
-
-        public static Slots of(int[] targets, List<Integer> staying) {
-            return new Slots(new PackedIndices(targets.clone()), staying);
+            return new Slots(targets, List.of());
         }
 
         public int[] toArray() {
-            return PackedIndices.copyOf(targets).values.clone();
+            return targets.clone();
+        }
+
+        /** The draining targets, which have no slot but keep their existing UDP flows. */
+        public List<Integer> staying() {
+            return staying;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Slots slots
+                    && Arrays.equals(targets, slots.targets)
+                    && staying.equals(slots.staying);
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
         }
     }
 
@@ -209,46 +224,6 @@ public record Image(
 
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {
             this(timeouts, events, totals, seed, RateLimits.NONE, 0, HashKey.NONE, false, Set.of(), Map.of(), Map.of());
-        }
-    }
-
-    private static final class PackedIndices extends AbstractList<Integer> implements RandomAccess {
-
-        private final int[] values;
-        private final int hash;
-
-        private PackedIndices(int[] values) {
-            this.values = values;
-            this.hash = Arrays.hashCode(values); // same result as List.hashCode()
-        }
-
-        static PackedIndices copyOf(List<Integer> values) {
-            return values instanceof PackedIndices packed
-                    ? packed
-                    : new PackedIndices(
-                            values.stream().mapToInt(Integer::intValue).toArray());
-        }
-
-        @Override
-        public Integer get(int index) {
-            return values[index];
-        }
-
-        @Override
-        public int size() {
-            return values.length;
-        }
-
-        @Override
-        public boolean equals(Object other) {
-            return other instanceof PackedIndices packed
-                    ? hash == packed.hash && Arrays.equals(values, packed.values)
-                    : super.equals(other);
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
         }
     }
 }

@@ -128,7 +128,7 @@ final class TableNumbers {
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
-        return Slots.of(toTargetIndices(positions, targets), staying);
+        return new Slots(toTargetIndices(positions, targets), staying);
     }
 
     private static int[] toTargetIndices(int[] positions, int[] targets) {

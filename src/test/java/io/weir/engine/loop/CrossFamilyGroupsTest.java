@@ -14,6 +14,7 @@ import io.weir.model.Mode;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -134,10 +135,10 @@ class CrossFamilyGroupsTest {
     private List<String> hosts(int group, Family clients) {
         return Optional.ofNullable(rig.dataplane.groups.get(new GroupKey(group, clients)))
                 .map(rig.dataplane.slots::get)
-                .map(Slots::targets)
+                .map(Slots::toArray)
                 .stream()
-                .flatMap(List::stream)
-                .map(rig.dataplane.targets::get)
+                .flatMapToInt(Arrays::stream)
+                .mapToObj(rig.dataplane.targets::get)
                 .map(Endpoint::scopedAddress)
                 .toList();
     }

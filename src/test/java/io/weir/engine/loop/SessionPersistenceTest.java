@@ -14,6 +14,7 @@ import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -123,7 +124,8 @@ class SessionPersistenceTest {
     private List<String> hosts(int group, Family family) {
         Slots slots =
                 Objects.requireNonNull(rig.dataplane.slots.get(rig.dataplane.groups.get(new GroupKey(group, family))));
-        return slots.targets().stream()
+        return Arrays.stream(slots.toArray())
+                .boxed()
                 .map(rig.dataplane.targets::get)
                 .map(Endpoint::scopedAddress)
                 .toList();

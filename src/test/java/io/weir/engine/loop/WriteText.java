@@ -5,6 +5,7 @@ import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Write;
 import io.weir.engine.plan.PortBits;
 import io.weir.model.ControlPlane.Rate;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
@@ -69,7 +70,8 @@ final class WriteText {
 
     /** Returns how many slots of a lookup table each target has. */
     private static String shares(Image.Slots slots) {
-        Map<Integer, Long> shares = slots.targets().stream()
+        Map<Integer, Long> shares = Arrays.stream(slots.toArray())
+                .boxed()
                 .collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting()));
         return shares.entrySet().stream()
                         .map(share -> share.getKey() + " x " + share.getValue())
