@@ -33,8 +33,8 @@ public record EngineFactListener(
                 case SharedFact.Forced override -> forced.put(key.target(), override);
             }
         });
-        engine.accept(new ClusterUpdate(
-                self, health, circuits, drains, forced, Map.of(), Map.of(), Optional.empty(), Set.of(), names));
+        engine.accept(
+                new ClusterUpdate(self, health, circuits, drains, forced, Map.of(), Optional.empty(), Set.of(), names));
     }
 
     /** Reports the peers that take part in drains. A drain waits for the connections on all of these peers to end. */

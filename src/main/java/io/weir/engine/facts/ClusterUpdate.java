@@ -16,7 +16,6 @@ import java.util.function.Function;
  *
  * @param self this node's id. The update can include state that this node reported itself
  * @param counts the number of connections that each peer still has to each drained target
- * @param connections the number of this node's connections to each newly drained target; filled in by the engine
  * @param draining the peers that a drain must wait for; empty if unchanged
  * @param unshared the kinds of state that this node has stopped sharing. The engine first discards all state of these
  *     kinds that came from peers, and then applies this update
@@ -29,7 +28,6 @@ public record ClusterUpdate(
         Map<ProxyTarget, SharedFact.Drain> drains,
         Map<ProxyTarget, SharedFact.Forced> forced,
         Map<ProxyTarget, PeersCounted> counts,
-        Map<ProxyTarget, Long> connections,
         Optional<Set<NodeId>> draining,
         Set<Kind> unshared,
         Function<NodeId, String> names)
@@ -37,7 +35,7 @@ public record ClusterUpdate(
 
     private ClusterUpdate(
             NodeId self, Map<ProxyTarget, PeersCounted> counts, Optional<Set<NodeId>> draining, Set<Kind> unshared) {
-        this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, Map.of(), draining, unshared, NodeId::name);
+        this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, draining, unshared, NodeId::name);
     }
 
     public static ClusterUpdate ofCounts(NodeId self, ProxyTarget target, PeersCounted counted) {
@@ -59,7 +57,6 @@ public record ClusterUpdate(
         drains = Map.copyOf(drains);
         forced = Map.copyOf(forced);
         counts = Map.copyOf(counts);
-        connections = Map.copyOf(connections);
         draining = draining.map(Set::copyOf);
     }
 
@@ -82,7 +79,6 @@ public record ClusterUpdate(
                 merged(Kind.DRAIN, before.drains, drains),
                 merged(Kind.FORCED, before.forced, forced),
                 merged(Kind.DRAIN, before.counts, counts),
-                connections,
                 draining.or(() -> before.draining),
                 forgotten,
                 health.isEmpty() && circuits.isEmpty() ? before.names : names);
@@ -90,9 +86,5 @@ public record ClusterUpdate(
 
     private <V> Map<ProxyTarget, V> merged(Kind kind, Map<ProxyTarget, V> earlier, Map<ProxyTarget, V> later) {
         return unshared.contains(kind) ? later : StateMaps.merged(earlier, later);
-    }
-
-    public ClusterUpdate counting(Map<ProxyTarget, Long> other) {
-        return new ClusterUpdate(self, health, circuits, drains, forced, counts, other, draining, unshared, names);
     }
 }

@@ -99,24 +99,8 @@ public sealed interface Event {
     /**
      * @param proxy the proxy; empty for every proxy that has the target
      * @param timeout the drain's timeout; empty for the configured one
-     * @param connections the number of the target's connections in each proxy; the engine sets this field
      */
-    record StartDrain(
-            Optional<String> proxy, Endpoint target, Optional<Duration> timeout, Map<String, Long> connections)
-            implements Command {
-
-        public StartDrain {
-            connections = Map.copyOf(connections);
-        }
-
-        public StartDrain(Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
-            this(proxy, target, timeout, Map.of());
-        }
-
-        public StartDrain counting(Map<String, Long> other) {
-            return new StartDrain(proxy, target, timeout, other);
-        }
-    }
+    record StartDrain(Optional<String> proxy, Endpoint target, Optional<Duration> timeout) implements Command {}
 
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 

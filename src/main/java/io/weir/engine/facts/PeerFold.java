@@ -19,7 +19,7 @@ final class PeerFold {
 
     private PeerFold() {}
 
-    static State folded(State state, ClusterUpdate update, long now) {
+    static State folded(State state, ClusterUpdate update, Map<ProxyTarget, Long> connections, long now) {
         State next =
                 state.with(update.draining().map(state.peers()::withDraining).orElse(state.peers()));
         if (next.desired().isEmpty()) {
@@ -38,7 +38,7 @@ final class PeerFold {
         next = HealthFold.reported(next, StateMaps.only(update.health(), isConfigured), update, now);
         next = forced(next, StateMaps.only(update.forced(), isConfigured));
         next = circuits(next, StateMaps.only(update.circuits(), isConfigured), update, now);
-        next = drains(next, StateMaps.only(update.drains(), isConfigured), update, now);
+        next = drains(next, StateMaps.only(update.drains(), isConfigured), connections, now);
         return counts(next, StateMaps.only(update.counts(), isConfigured));
     }
 
@@ -109,7 +109,8 @@ final class PeerFold {
         return new Circuit.Event.PeerOpened(fact.held(), why);
     }
 
-    private static State drains(State state, Map<ProxyTarget, SharedFact.Drain> facts, ClusterUpdate update, long now) {
+    private static State drains(
+            State state, Map<ProxyTarget, SharedFact.Drain> facts, Map<ProxyTarget, Long> connections, long now) {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         facts.forEach((target, fact) -> {
@@ -119,8 +120,8 @@ final class PeerFold {
                 undrain(drains, target, now);
             } else if (before == null || !before.drain().began().equals(fact.began())) {
                 known.put(target, new SharedDrain(fact, Map.of()));
-                long connections = update.connections().getOrDefault(target, 0L);
-                var start = new Drain.Event.Start(fact.timeout(), connections, state.drainingPeers());
+                long initial = connections.getOrDefault(target, 0L);
+                var start = new Drain.Event.Start(fact.timeout(), initial, state.drainingPeers());
                 Transition<Drain> to = TargetFold.startDrain(drains.get(target), start, now);
                 drains.put(target, to.state());
             }

@@ -8,6 +8,7 @@ import io.weir.model.Desired;
 import io.weir.model.Group;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
@@ -15,6 +16,7 @@ import io.weir.model.Target;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -28,6 +30,11 @@ public final class StateFold {
 
     /** @throws RefusedException if a command cannot be carried out; the state is unchanged */
     public static State fold(State state, Event event, long now) {
+        return fold(state, event, Map.of(), now);
+    }
+
+    /** @param connections the number of this node's connections to each target that the event starts to drain */
+    public static State fold(State state, Event event, Map<ProxyTarget, Long> connections, long now) {
         return switch (event) {
             case Event.Apply apply -> applied(state, apply.desired());
             case Event.Replace replace -> applied(state, withInterfaces(replace.desired(), state));
@@ -58,9 +65,9 @@ public final class StateFold {
             case Event.ClearRateLimits _ -> limited(state, _ -> RateLimits.NONE);
 
             case Event.Restored restored -> State.of(restored, state.observed());
-            case ClusterUpdate update -> PeerFold.folded(state, update, now);
+            case ClusterUpdate update -> PeerFold.folded(state, update, connections, now);
             case Event.ForceHealth force -> TargetFold.forced(state, force);
-            case Event.StartDrain start -> TargetFold.drained(state, start, now);
+            case Event.StartDrain start -> TargetFold.drained(state, start, connections, now);
             case Event.Undrain undrain -> TargetFold.undrained(state, undrain, now);
             case Event.Steer steer -> state.withSteering(steer.proxy(), steer.steering());
             case Event.ForceCircuit force -> TargetFold.circuit(state, force, now);

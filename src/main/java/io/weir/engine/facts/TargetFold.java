@@ -90,14 +90,13 @@ final class TargetFold {
         return state.with(state.conditions().withForced(forced));
     }
 
-    static State drained(State state, Event.StartDrain start, long now) {
+    static State drained(State state, Event.StartDrain start, Map<ProxyTarget, Long> connections, long now) {
         List<ProxyTarget> targets = requireTargets(state, start.proxy(), start.target());
         Duration timeout =
                 start.timeout().orElse(state.settings().control().drains().timeout());
         Map<ProxyTarget, Drain> before = state.conditions().drains();
         Map<ProxyTarget, Drain> started = transitions(targets, target -> {
-            long connections = start.connections().getOrDefault(target.proxy(), 0L);
-            var event = new Drain.Event.Start(timeout, connections, state.drainingPeers());
+            var event = new Drain.Event.Start(timeout, connections.getOrDefault(target, 0L), state.drainingPeers());
             return startDrain(before.get(target), event, now);
         });
         // The connection counts that peers reported for an earlier drain do not apply to a new one.

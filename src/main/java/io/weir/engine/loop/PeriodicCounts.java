@@ -5,6 +5,7 @@ import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
+import io.weir.engine.facts.StateMaps;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.TargetCounters.Reading;
@@ -16,7 +17,9 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Drain;
 import io.weir.policy.Recovery;
 import io.weir.policy.Sample;
+import io.weir.policy.SharedFact;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -57,7 +60,7 @@ final class PeriodicCounts {
         } else {
             previous = Map.of(); // discard old counts, in case a circuit breaker is enabled later
         }
-        if (wantsDrains(state)) {
+        if (!draining(state).isEmpty()) {
             next = Math.min(next, drainsAt);
         }
         Duration step = state.recoveryStep();
@@ -70,7 +73,7 @@ final class PeriodicCounts {
     /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
     Optional<Event.Counted> due(State state, ImagePlan plan, long now) {
         boolean circuits = wantsCircuits(state) && circuitsAt <= now;
-        boolean drains = wantsDrains(state) && drainsAt <= now;
+        boolean drains = !draining(state).isEmpty() && drainsAt <= now;
 
         if (!circuits && !drains) {
             return Optional.empty();
@@ -78,63 +81,49 @@ final class PeriodicCounts {
         circuitsAt = circuits ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
         drainsAt = drains ? now + drainInterval.toMillis() : drainsAt;
-        Map<ProxyTarget, Long> remaining = drains ? remaining(state, plan.ids()) : Map.of();
+        Map<ProxyTarget, Long> remaining = drains ? connections(draining(state), plan.ids()) : Map.of();
         return circuits
                 ? Optional.of(countForCircuits(plan, remaining))
                 : Optional.of(new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
     }
 
-    /** Adds this node's connection counts to an event that starts a drain. Returns other events unchanged. */
-    Event withConnections(Event event, State state, Ids ids) {
-        return switch (event) {
-            case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), ids));
-            case ClusterUpdate update -> {
-                Map<ProxyTarget, Long> connections = new HashMap<>();
-                update.drains().forEach((target, drain) -> {
-                    if (drain.isDrained() && !state.conditions().isDrained(target)) {
-                        connections.put(target, connectionsOrZero(target, ids));
-                    }
-                });
-                yield update.counting(connections);
-            }
-            default -> event;
-        };
-    }
-
-    /** Counts a target's connections. Returns 0 on a read error, so that a peer's drain request still takes effect. */
-    private long connectionsOrZero(ProxyTarget target, Ids ids) {
-        try {
-            return connections(Optional.of(target.proxy()), target.endpoint(), ids)
-                    .getOrDefault(target.proxy(), 0L);
-        } catch (DataplaneException unreadable) {
-            errors.accept(String.valueOf(unreadable.getMessage()));
-            return 0;
+    /** Counts this node's connections to each target that the event starts to drain. */
+    Map<ProxyTarget, Long> drainedBy(Event event, State state, Ids ids) {
+        if (event instanceof Event.StartDrain drain) {
+            return connections(state.find(drain.proxy(), drain.target()), ids);
         }
-    }
-
-    private Map<String, Long> connections(Optional<String> only, Endpoint target, Ids ids) {
-        Map<Integer, Long> former = countsOfFormerProxies(ids);
-        Map<String, Long> connections = new HashMap<>();
-        ids.proxies().forEach((name, proxy) -> {
-            if (only.isEmpty() || only.get().equals(name)) {
-                connections.put(name, connections(proxy, target, ids, former));
+        if (event instanceof ClusterUpdate update) {
+            Set<ProxyTarget> drained = StateMaps.keys(update.drains(), SharedFact.Drain::isDrained);
+            drained.removeIf(state.conditions()::isDrained);
+            try {
+                return connections(drained, ids);
+            } catch (DataplaneException unreadable) { // a peer's drain must take effect even without the counts
+                errors.accept(String.valueOf(unreadable.getMessage()));
             }
-        });
-        return connections;
+        }
+        return Map.of();
     }
 
     /**
-     * Counts, for each target, the connections whose proxy is unknown. Every drain of the target must wait for them.
+     * Counts the connections that each target's drain must wait for. These include connections whose proxy is unknown.
      * They arise when a listener changes, because its proxy then gets a new id.
      */
-    private Map<Integer, Long> countsOfFormerProxies(Ids ids) {
-        return activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
-    }
-
-    private long connections(int proxy, Endpoint target, Ids ids, Map<Integer, Long> former) {
-        return ids.targets().ids().get(target) instanceof Ids.TargetId id
-                ? Math.max(0, activeFlows.flowsOn(proxy, id.index()) + former.getOrDefault(id.index(), 0L))
-                : 0;
+    private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
+        if (targets.isEmpty()) {
+            return Map.of();
+        }
+        Map<Integer, Long> former =
+                activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
+        Map<ProxyTarget, Long> connections = new HashMap<>();
+        for (ProxyTarget target : targets) {
+            if (ids.proxies().get(target.proxy()) instanceof Integer proxy) {
+                Ids.TargetId id = ids.targets().ids().get(target.endpoint());
+                long flows =
+                        id == null ? 0 : activeFlows.flowsOn(proxy, id.index()) + former.getOrDefault(id.index(), 0L);
+                connections.put(target, Math.max(0, flows));
+            }
+        }
+        return connections;
     }
 
     private Event.Counted countForCircuits(ImagePlan plan, Map<ProxyTarget, Long> remaining) {
@@ -171,18 +160,6 @@ final class PeriodicCounts {
                 0);
     }
 
-    private Map<ProxyTarget, Long> remaining(State state, Ids ids) {
-        Map<Integer, Long> former = countsOfFormerProxies(ids);
-        Map<ProxyTarget, Long> remaining = new HashMap<>();
-        state.conditions().drains().forEach((target, drain) -> {
-            Integer proxy = ids.proxies().get(target.proxy());
-            if (isCounted(drain) && proxy != null) {
-                remaining.put(target, connections(proxy, target.endpoint(), ids, former));
-            }
-        });
-        return remaining;
-    }
-
     private static boolean wantsCircuits(State state) {
         Predicate<Proxy> hasBreaker =
                 proxy -> proxy.circuitBreaker(state.settings()).enabled();
@@ -190,8 +167,8 @@ final class PeriodicCounts {
                 || state.proxies().stream().anyMatch(hasBreaker);
     }
 
-    private static boolean wantsDrains(State state) {
-        return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
+    private static Set<ProxyTarget> draining(State state) {
+        return StateMaps.keys(state.conditions().drains(), PeriodicCounts::isCounted);
     }
 
     private static boolean isCounted(Drain drain) {

@@ -13,6 +13,7 @@ import io.weir.engine.loop.Mailbox.PendingCommand;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.engine.plan.ImagePlanner;
 import io.weir.engine.plan.Installed;
+import io.weir.model.ProxyTarget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,7 +120,7 @@ final class Reconciliation {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
             if (fact instanceof Event.ExternalFact) {
-                state = StateFold.fold(state, withConnections(fact, state), now);
+                state = folded(state, fact, now);
             }
         }
         peerUpdates.begin(state.conditions());
@@ -139,9 +140,10 @@ final class Reconciliation {
         peerUpdates.folded(event);
     }
 
-    private Event withConnections(Event event, State before) {
-        return plan.map(last -> counts.withConnections(event, before, last.ids()))
-                .orElse(event);
+    private State folded(State before, Event event, long now) {
+        Map<ProxyTarget, Long> connections =
+                plan.map(last -> counts.drainedBy(event, before, last.ids())).orElse(Map.of());
+        return StateFold.fold(before, event, connections, now);
     }
 
     private void sendToPeers() {
@@ -258,7 +260,7 @@ final class Reconciliation {
         List<PendingCommand> folded = new ArrayList<>();
         for (PendingCommand command : commands) {
             try {
-                State changed = StateFold.fold(next, withConnections(command.event(), next), now);
+                State changed = folded(next, command.event(), now);
                 installer.requireServable(next, changed);
                 next = changed;
                 folded.add(command);

@@ -371,7 +371,6 @@ class CheckResultsTest {
                 Map.of(),
                 Map.of(),
                 Map.of(),
-                Map.of(),
                 Optional.empty(),
                 Set.of(),
                 node -> "name of " + node));

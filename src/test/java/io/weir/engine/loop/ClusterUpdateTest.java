@@ -292,7 +292,7 @@ class ClusterUpdateTest {
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains) {
         return new ClusterUpdate(
-                SELF, health, circuits, drains, Map.of(), Map.of(), Map.of(), Optional.empty(), Set.of(), NodeId::name);
+                SELF, health, circuits, drains, Map.of(), Map.of(), Optional.empty(), Set.of(), NodeId::name);
     }
 
     private static ClusterUpdate counts(HybridTime drain, Map<NodeId, Long> connections) {

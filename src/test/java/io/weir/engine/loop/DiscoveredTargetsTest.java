@@ -221,7 +221,6 @@ class DiscoveredTargetsTest {
                     Map.of(),
                     Map.of(),
                     Map.of(),
-                    Map.of(),
                     Optional.empty(),
                     Set.of(),
                     NodeId::name));

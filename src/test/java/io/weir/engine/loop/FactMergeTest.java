@@ -75,7 +75,6 @@ class FactMergeTest {
                                 n -> new SharedFact.Drain(time(n), Duration.ofSeconds(30), Optional.empty())),
                         some(random, TARGETS, n -> new SharedFact.Forced(Optional.of(true), time(n))),
                         some(random, TARGETS, n -> new ClusterUpdate.PeersCounted(time(n), Map.of())),
-                        Map.of(),
                         Optional.of(Set.of(new NodeId("lb-" + random.nextInt(9))))
                                 .filter(_ -> random.nextBoolean()),
                         Stream.of(SharedFact.Kind.values())

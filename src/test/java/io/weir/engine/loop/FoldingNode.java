@@ -46,7 +46,7 @@ public final class FoldingNode {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());
         for (Fact fact : facts) {
             if (fact instanceof ClusterUpdate update) {
-                state = StateFold.fold(state, update.counting(connections.orElse(Map.of())), now);
+                state = StateFold.fold(state, update, connections.orElse(Map.of()), now);
             }
         }
         mail.begin(state.conditions());

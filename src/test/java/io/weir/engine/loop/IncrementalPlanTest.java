@@ -74,7 +74,7 @@ class IncrementalPlanTest {
             case 5 ->
                 rig.submit(new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
             case 6 -> rig.submit(new Event.ForceHealth(proxy, target, Optional.of(random.nextBoolean())));
-            case 7 -> rig.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty(), Map.of()));
+            case 7 -> rig.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty()));
             case 8 -> rig.submit(new Event.Undrain(Optional.of(proxy), target));
             default -> rig.pass(random.nextInt(30_000));
         }
