@@ -71,17 +71,10 @@ public sealed interface Event {
     /** The host name must be normalized as in {@link SniRoute}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
-    /** Attaches the data path to interfaces, even if no listener uses them or an operator detached them earlier. */
-    record AttachInterfaces(List<String> names) implements Command {
-        public AttachInterfaces {
-            names = List.copyOf(names);
-        }
-    }
-
-    /** Detaches the data path from interfaces, even if listeners use them. Only an explicit attach reverses this. */
-    record DetachInterfaces(List<String> names) implements Command {
-        public DetachInterfaces {
-            names = List.copyOf(names);
+    /** Attaches or detaches the data path, regardless of listeners. Only another such command reverses this. */
+    record SetAttached(List<String> interfaces, boolean attached) implements Command {
+        public SetAttached {
+            interfaces = List.copyOf(interfaces);
         }
     }
 

@@ -57,8 +57,7 @@ public final class StateFold {
                 replaced(state, name, proxy -> withSniRoute(proxy, hostname, route -> route.withGroup(group)));
             case Event.RemoveSniRoute(String name, String host) ->
                 replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.remove(position(proxy, host))));
-            case Event.AttachInterfaces attach -> overridden(state, attach.names(), true);
-            case Event.DetachInterfaces detach -> overridden(state, detach.names(), false);
+            case Event.SetAttached set -> overridden(state, set.interfaces(), set.attached());
             case Event.EnableStatistics(boolean enabled) ->
                 state.with(new Desired(state.proxies(), state.settings().withStatsEnabled(enabled)));
             case Event.LimitRates limit -> limited(state, limits -> limits.with(limit.limits()));

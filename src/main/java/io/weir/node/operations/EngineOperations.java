@@ -221,12 +221,12 @@ public class EngineOperations implements Operations {
         return new Interfaces() {
             @Override
             public void attach(List<String> names) {
-                commands.executeAndStore(new Event.AttachInterfaces(names));
+                commands.executeAndStore(new Event.SetAttached(names, true));
             }
 
             @Override
             public void detach(List<String> names) {
-                commands.executeAndStore(new Event.DetachInterfaces(names));
+                commands.executeAndStore(new Event.SetAttached(names, false));
             }
 
             @Override

@@ -91,8 +91,8 @@ class ScenarioTest {
                 case "targets" ->
                     command(new Event.ReplaceTargets(
                             first(rest), Optional.empty(), ProxyText.group(after(after(rest)))));
-                case "attach" -> command(new Event.AttachInterfaces(List.of(rest.split(" "))));
-                case "detach" -> command(new Event.DetachInterfaces(List.of(rest.split(" "))));
+                case "attach" -> command(new Event.SetAttached(List.of(rest.split(" ")), true));
+                case "detach" -> command(new Event.SetAttached(List.of(rest.split(" ")), false));
                 case "wait" -> rig.pass(Long.parseLong(rest.replace(" s", "")) * 1000);
                 case "check" -> rig.tell(new Event.HealthChanged(Map.of(target(rest), Optional.of(checked(rest)))));
                 case "unchecked" -> rig.tell(new Event.HealthChanged(Map.of(target(rest), Optional.empty())));

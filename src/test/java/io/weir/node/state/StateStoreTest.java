@@ -173,7 +173,7 @@ class StateStoreTest {
         node.command(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(false)));
         node.command(new Event.ForceCircuit(Optional.empty(), target(3).endpoint(), Event.CircuitAction.OPEN));
         node.found(5, Status.HEALTHY);
-        node.command(new Event.DetachInterfaces(List.of("eth1")));
+        node.command(new Event.SetAttached(List.of("eth1"), false));
         return node;
     }
 
