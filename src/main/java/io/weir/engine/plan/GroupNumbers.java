@@ -37,7 +37,7 @@ final class GroupNumbers {
     /** The new groups and their reference counts. Kept in configuration order, so that numbering is reproducible. */
     private final Map<GroupKind, Integer> added = new LinkedHashMap<>();
 
-    private final Set<GroupKind> released = new LinkedHashSet<>();
+    private final Set<GroupKind> unused = new LinkedHashSet<>();
     private final Map<Integer, Set<@Nullable GroupKind>> switches = new TreeMap<>();
 
     /**
@@ -51,7 +51,7 @@ final class GroupNumbers {
         this.now = now;
         numbers = before.numbers().edit();
         pool = before.pool().copy();
-        released.addAll(isRecovered ? before.numbers().keySet() : Set.of());
+        unused.addAll(isRecovered ? before.numbers().keySet() : Set.of());
         freed = ReuseDelay.expire(before.freed(), inMaps, now, pool.taken::clear);
     }
 
@@ -60,6 +60,7 @@ final class GroupNumbers {
         int users = number == null ? added.merge(kind, 1, Integer::sum) : pool.addUses(number, 1);
         if (users == 1) {
             tables.use(kind, 1);
+            unused.remove(kind);
         }
     }
 
@@ -67,7 +68,7 @@ final class GroupNumbers {
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
             tables.use(kind, -1);
-            released.add(kind);
+            unused.add(kind);
         }
     }
 
@@ -90,12 +91,6 @@ final class GroupNumbers {
         }
     }
 
-    Set<GroupKind> gone() {
-        Set<GroupKind> gone = new LinkedHashSet<>(released);
-        gone.removeIf(kind -> pool.uses(of(kind)) > 0);
-        return gone;
-    }
-
     Map<GroupKey, Slice> slices(Set<GroupKind> kinds) {
         Map<GroupKey, Slice> slices = new LinkedHashMap<>();
         for (GroupKind kind : kinds) {
@@ -108,9 +103,10 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Frees unused group ids and assigns new ones. Call this after all {@link #claim} and {@link #release} calls. */
-    void settle() {
-        for (GroupKind kind : gone()) {
+    /** Frees unused ids and assigns new ones, after all claims and releases. Returns the freed groups' map keys. */
+    Set<GroupKey> settle() {
+        Set<GroupKey> gone = slices(unused).keySet();
+        for (GroupKind kind : unused) {
             freed.put(of(kind), now);
             numbers.remove(kind);
         }
@@ -130,6 +126,7 @@ final class GroupNumbers {
             numbers.put(kind, number);
             pool.addUses(number, users);
         });
+        return gone;
     }
 
     private int nextFree() {

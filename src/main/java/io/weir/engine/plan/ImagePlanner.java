@@ -78,12 +78,12 @@ public final class ImagePlanner {
         Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(difference);
         Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
         claim(unaffected, proxies);
-        proxyParts.removedGroups.forEach(group -> group.status().forEach(target -> targets.release(target.index())));
+        proxyParts.removedGroups.forEach(
+                group -> group.status().forEach(target -> targets.release(target.index(), now)));
         proxyParts.removed.forEachGroupUse(groups::release);
-        installed.replicaTargets().forEach(targets::retain);
+        installed.replicaTargets().forEach(target -> targets.retain(target, now));
         switchGroups();
-        Set<GroupKey> goneSlices = groups.slices(groups.gone()).keySet();
-        groups.settle();
+        Set<GroupKey> goneSlices = groups.settle();
         Set<Integer> goneTargets = targets.settle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
         ListenerPorts listenerPorts = new ListenerPorts(previous.ids());
         listenerPorts.mark(proxyParts.added.proxies(), proxyParts.claimed);

@@ -23,7 +23,6 @@ final class TargetNumbers {
     private final SharedMap.Edit<Integer, PortUse> ports;
     private final NumberPool pool;
     private final BitSet inMaps = new BitSet();
-    private final Set<Integer> released = new LinkedHashSet<>();
 
     /** The indices that were allocated or freed in this update. */
     final Set<Integer> changed = new LinkedHashSet<>();
@@ -52,9 +51,9 @@ final class TargetNumbers {
     }
 
     /** Drops one reference to a target. Index 0 means "no index" and is ignored. */
-    void release(int index) {
-        if (index != 0 && pool.addUses(index, -1) == 0) {
-            released.add(index);
+    void release(int index, long now) {
+        if (index != 0 && pool.addUses(index, -1) == 0 && endpoints.get(index) instanceof Endpoint endpoint) {
+            targets.put(endpoint, new TargetId(index, id(endpoint).portBits(), now));
         }
     }
 
@@ -62,9 +61,9 @@ final class TargetNumbers {
      * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. The
      * reference is released at once, but an index is freed only after the target's flows have ended.
      */
-    void retain(Endpoint endpoint) {
+    void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {
-            release(claim(endpoint, PortBits.TARGET_TCP));
+            release(claim(endpoint, PortBits.TARGET_TCP), now);
         }
     }
 
@@ -103,12 +102,6 @@ final class TargetNumbers {
     }
 
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
-        for (int index : released) {
-            Endpoint endpoint = endpoints.get(index);
-            if (endpoint != null && pool.uses(index) == 0) {
-                targets.put(endpoint, new TargetId(index, id(endpoint).portBits(), now));
-            }
-        }
         Set<Integer> gone = new HashSet<>();
         for (int index : idle) {
             Endpoint endpoint = endpoints.get(index);
