@@ -13,22 +13,13 @@ import java.util.Optional;
  */
 public interface Outbox {
 
-    Outbox NONE = new Outbox() {
-        @Override
-        public void decided(List<Decision> decisions) {}
+    Outbox NONE = new Outbox() {};
 
-        @Override
-        public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {}
-
-        @Override
-        public void counted(Map<ProxyTarget, Long> remaining) {}
-    };
-
-    void decided(List<Decision> decisions);
+    default void decided(List<Decision> decisions) {}
 
     /** Sends health overrides to the peers. An empty value removes a target's override. */
-    void forced(Map<ProxyTarget, Optional<Boolean>> overrides);
+    default void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {}
 
     /** For each drained target, sends the number of this node's remaining connections. */
-    void counted(Map<ProxyTarget, Long> remaining);
+    default void counted(Map<ProxyTarget, Long> remaining) {}
 }
