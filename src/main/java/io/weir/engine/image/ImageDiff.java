@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Computes the writes that change the installed map contents into the desired ones. The writes are ordered so that no
@@ -76,9 +75,9 @@ public final class ImageDiff {
         if (!installed.parameters().equals(image.parameters())) {
             writes.add(new Write.PutParameters(image.parameters()));
         }
-        puts(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
-        puts(changed(installed.slots(), image.slots()), SLICES, Write.PutSlots::new);
-        puts(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
+        emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
+        emit(changed(installed.slots(), image.slots()), SLICES, Write.PutSlots::new);
+        emit(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
         // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
         // connections could reach the old targets.
         emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
@@ -89,19 +88,18 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), Write.PutRoute::new);
-        puts(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICES), Write.PutService::new);
-        puts(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
+        emit(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), Write.PutRoute::new);
+        emit(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICES), Write.PutService::new);
+        emit(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
     }
 
     private void removals() {
-        removed(installed.hooks(), image.hooks()).sorted().forEach(name -> writes.add(new Write.Detach(name)));
-        removed(installed.services(), image.services())
-                .sorted(SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES))
-                .forEach(key -> writes.add(new Write.RemoveService(key)));
-        removed(installed.routes(), image.routes())
-                .sorted(ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks))
-                .forEach(match -> writes.add(new Write.RemoveRoute(match)));
+        emit(removed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), (name, _) -> new Write.Detach(name));
+        Comparator<Image.ServiceKey> serviceOrder =
+                SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES);
+        emit(removed(installed.services(), image.services()), serviceOrder, (key, _) -> new Write.RemoveService(key));
+        Comparator<Image.Match> routeOrder = ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks);
+        emit(removed(installed.routes(), image.routes()), routeOrder, (match, _) -> new Write.RemoveRoute(match));
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
@@ -109,14 +107,10 @@ public final class ImageDiff {
             }
         });
         emptyGroups(key -> !newlyReferencedGroups.contains(key.group()));
-        new TreeMap<>(SharedMap.without(installed.targets(), image.targets())).forEach((index, endpoint) -> {
-            if (!image.targets().containsKey(index)) {
-                writes.add(new Write.RemoveTarget(index, endpoint));
-            }
-        });
+        emit(removed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.RemoveTarget::new);
     }
 
-    private <K, V> void puts(Map<K, V> entries, Comparator<? super K> order, BiFunction<K, V, Write> write) {
+    private <K, V> void emit(Map<K, V> entries, Comparator<? super K> order, BiFunction<K, V, Write> write) {
         List<Map.Entry<K, V>> sorted = new ArrayList<>(entries.entrySet());
         sorted.sort(Map.Entry.comparingByKey(order));
         sorted.forEach(entry -> writes.add(write.apply(entry.getKey(), entry.getValue())));
@@ -161,13 +155,14 @@ public final class ImageDiff {
     }
 
     private void emptyGroups(Predicate<GroupKey> which) {
-        removed(installed.groups(), image.groups())
-                .filter(which)
-                .sorted(GROUPS)
-                .forEach(key -> writes.add(new Write.PutGroup(key, Slice.EMPTY)));
+        Map<GroupKey, Slice> groups = removed(installed.groups(), image.groups());
+        groups.keySet().removeIf(which.negate());
+        emit(groups, GROUPS, (key, _) -> new Write.PutGroup(key, Slice.EMPTY));
     }
 
-    private static <K, V> Stream<K> removed(Map<K, V> before, Map<K, V> after) {
-        return SharedMap.without(before, after).keySet().stream().filter(key -> !after.containsKey(key));
+    private static <K, V> Map<K, V> removed(Map<K, V> before, Map<K, V> after) {
+        Map<K, V> removed = changed(after, before);
+        removed.keySet().removeIf(after::containsKey);
+        return removed;
     }
 }

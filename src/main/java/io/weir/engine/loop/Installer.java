@@ -139,10 +139,6 @@ final class Installer {
         }
     }
 
-    void networkChanged() {
-        dataplane.networkChanged();
-    }
-
     long retryAt() {
         return hookFailures.values().stream()
                 .mapToLong(failure -> failure.backoff().retryAt())

@@ -34,6 +34,7 @@ final class Reconciliation {
 
     private static final int MAX_COMMANDS_PER_BATCH = 256;
 
+    private final Dataplane dataplane;
     private final Installer installer;
     private final ActiveFlows activeFlows;
     private final PeriodicCounts counts;
@@ -58,6 +59,7 @@ final class Reconciliation {
             TargetCounters tallies,
             SnapshotPublisher publisher,
             Outbox outbox) {
+        this.dataplane = dataplane;
         this.installer = new Installer(dataplane);
         this.activeFlows = activeFlows;
         this.counts = new PeriodicCounts(tallies, activeFlows, publisher::logError);
@@ -159,7 +161,7 @@ final class Reconciliation {
     private void reportNetworkChange(long now) {
         if (networkChanged) {
             try {
-                installer.networkChanged();
+                dataplane.networkChanged();
                 networkChanged = false;
             } catch (DataplaneException refused) {
                 failed(String.valueOf(refused.getMessage()), now);

@@ -9,7 +9,6 @@ import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
 public final class TrialPlan {
 
     /** Host names get placeholder addresses, counting up from 240.0.0.0 (a reserved IPv4 range). */
-    private static final int FIRST_PLACEHOLDER = 0xf000_0000;
+    private static final long FIRST_PLACEHOLDER = 0xf000_0000L;
 
     private TrialPlan() {}
 
@@ -44,9 +43,7 @@ public final class TrialPlan {
     }
 
     private static IpAddress placeholder(int number) {
-        return IpAddress.ofBytes(ByteBuffer.allocate(Integer.BYTES)
-                .putInt(FIRST_PLACEHOLDER + number)
-                .array());
+        return new IpAddress(IpAddress.Family.V4, 0, FIRST_PLACEHOLDER + number);
     }
 
     private static Optional<String> shortage(Desired desired, Map<String, List<IpAddress>> names) {
