@@ -36,7 +36,7 @@ final class AllowlistCodec implements MessageCodec {
     /** @throws IllegalArgumentException if the bytes are not exactly one complete message */
     Message message(byte[] bytes) {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            Object content = new AllowlistInput(in, Message.class, 0).readObject();
+            Object content = new AllowlistInput(in, Message.class, 0).readObjectOverride();
             if (content instanceof Message message && in.available() == 0) {
                 return message;
             }

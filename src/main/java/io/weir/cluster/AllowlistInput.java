@@ -4,14 +4,14 @@ import io.scalecube.cluster.transport.api.Message;
 import java.io.DataInputStream;
 import java.io.Externalizable;
 import java.io.IOException;
-import java.io.ObjectInput;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.io.ObjectInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Deserializes only classes on the {@link MessageAllowlist}, and never allocates more bytes than the message has. */
-final class AllowlistInput implements InvocationHandler {
+/**
+ * Deserializes only classes on the {@link MessageAllowlist}, and never allocates more bytes than the message has.
+ * Replaces ObjectInputStream's implementation, and supports only the methods that the allowed classes call.
+ */
+final class AllowlistInput extends ObjectInputStream {
 
     /** The nesting limit for objects. The deepest valid message has six levels. */
     private static final int MAX_DEPTH = 8;
@@ -24,14 +24,14 @@ final class AllowlistInput implements InvocationHandler {
     private final int depth;
     private int objects;
 
-    AllowlistInput(DataInputStream in, Class<?> type, int depth) {
+    AllowlistInput(DataInputStream in, Class<?> type, int depth) throws IOException {
         this.in = in;
         this.type = type;
         this.depth = depth;
     }
 
-    @Nullable
-    Object readObject() throws IOException {
+    @Override
+    protected @Nullable Object readObjectOverride() throws IOException {
         boolean mayBeNull = MessageAllowlist.mayBeNull(type, objects++);
         int form = in.readByte();
         if (form == AllowlistOutput.NULL && !mayBeNull) {
@@ -52,10 +52,8 @@ final class AllowlistInput implements InvocationHandler {
         if (depth >= MAX_DEPTH) {
             throw new IllegalArgumentException("a message is nested too deeply");
         }
-        AllowlistInput fields = new AllowlistInput(in, object.getClass(), depth + 1);
         try {
-            object.readExternal((ObjectInput)
-                    Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {ObjectInput.class}, fields));
+            object.readExternal(new AllowlistInput(in, object.getClass(), depth + 1));
         } catch (ClassNotFoundException | ClassCastException wrongType) {
             throw new IllegalArgumentException("a field of a message has the wrong type", wrongType);
         }
@@ -65,25 +63,30 @@ final class AllowlistInput implements InvocationHandler {
         return object;
     }
 
-    /**
-     * Implements the methods of {@link ObjectInput} that the allowed classes call. A subclass of DataInputStream could
-     * not limit collection sizes, because its {@code readInt} is final.
-     */
     @Override
-    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws IOException {
-        return switch (method.getName()) {
-            case "readObject" -> readObject();
-            case "readInt" -> MessageAllowlist.intsAreCounts(type) ? count(in.readInt()) : in.readInt();
-            case "readLong" -> in.readLong();
-            case "readBoolean" -> in.readBoolean();
-            case "readUTF" -> in.readUTF();
-            case String name
-            when name.equals("readFully") && arguments.length == 1 -> {
-                in.readFully((byte[]) arguments[0]);
-                yield null;
-            }
-            default -> throw new IllegalStateException("incompatible version of scalecube: it calls " + method);
-        };
+    public int readInt() throws IOException {
+        int number = in.readInt();
+        return MessageAllowlist.intsAreCounts(type) ? count(number) : number;
+    }
+
+    @Override
+    public long readLong() throws IOException {
+        return in.readLong();
+    }
+
+    @Override
+    public boolean readBoolean() throws IOException {
+        return in.readBoolean();
+    }
+
+    @Override
+    public String readUTF() throws IOException {
+        return in.readUTF();
+    }
+
+    @Override
+    public void readFully(byte[] bytes) throws IOException {
+        in.readFully(bytes);
     }
 
     private int count(int number) throws IOException {
