@@ -8,7 +8,7 @@ import io.weir.model.Protocol;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Collects opened and closed flows for one frame. Listeners and targets are written once, and each flow refers to them
@@ -39,8 +39,6 @@ final class ChangesWriter {
     /** Every Weir version accepts frames of this size. A peer needs about 10 ms to apply a full frame. */
     static final int LIMIT = PeerLink.MAX_FRAME;
 
-    private static final int MAX_FLOWS = 65_535;
-
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Endpoint, Integer> targets = new HashMap<>();
     private final ByteBuffer listenerBytes = ByteBuffer.allocate(LIMIT);
@@ -48,8 +46,8 @@ final class ChangesWriter {
     private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
 
     // Create these lambdas only once. Allocating them for each flow would cost more than encoding the flow.
-    private final Consumer<Listener> writeListener = this::write;
-    private final Consumer<Endpoint> writeTarget = this::write;
+    private final Function<Listener, Integer> appendListener = this::append;
+    private final Function<Endpoint, Integer> appendTarget = this::append;
 
     private int flows;
     private byte version = FlowFrameWriter.VERSION;
@@ -82,11 +80,12 @@ final class ChangesWriter {
     /** Returns false if the frame is full. */
     boolean add(boolean open, FlowRecord flow) {
         // 512 bytes are more than any flow needs, including its listener and its target.
-        if (bytes() > LIMIT - 512 || flows == MAX_FLOWS) {
+        if (bytes() > LIMIT - 512) {
             return false;
         }
-        int listener = indexOf(listeners, new Listener(flow.protocol(), flow.vip(), flow.proxy()), writeListener);
-        int target = indexOf(targets, flow.target(), writeTarget);
+        int listener =
+                listeners.computeIfAbsent(new Listener(flow.protocol(), flow.vip(), flow.proxy()), appendListener);
+        int target = targets.computeIfAbsent(flow.target(), appendTarget);
         DirectReturn direct = flow.directReturn().orElse(null);
         int flags = (open ? 0 : CLOSED)
                 | (flow.splice().isPresent() ? SPLICED : 0)
@@ -136,27 +135,20 @@ final class ChangesWriter {
         version = FlowFrameWriter.VERSION;
     }
 
-    private static <K> int indexOf(Map<K, Integer> known, K key, Consumer<K> write) {
-        Integer index = known.get(key);
-        if (index == null) {
-            index = known.size();
-            known.put(key, index);
-            write.accept(key);
-        }
-        return index;
-    }
-
-    private void write(Listener listener) {
+    /** Writes a listener that is new in this frame, and returns its index. */
+    private int append(Listener listener) {
         IpAddress address = listener.vip().address();
         listenerBytes.put((byte) ((listener.protocol() == Protocol.UDP ? UDP : 0) | family(address)));
         write(listenerBytes, listener.vip());
         Frames.putText(listenerBytes, listener.proxy());
+        return listeners.size();
     }
 
-    private void write(Endpoint target) {
+    private int append(Endpoint target) {
         targetBytes.put((byte) family(target.address()));
         write(targetBytes, new Flow.Peer(target.address(), target.port()));
         Frames.putText(targetBytes, target.zone().orElse(""));
+        return targets.size();
     }
 
     private static void write(ByteBuffer to, Flow.Peer peer) {

@@ -46,11 +46,7 @@ final class FlowFrameWriter {
     }
 
     static byte[] write(FlowFrame frame) {
-        return encode(frame).array();
-    }
-
-    private static ByteBuffer encode(FlowFrame frame) {
-        return switch (frame) {
+        ByteBuffer encoded = switch (frame) {
             case FlowFrame.Hello(var head, long table, long secret) ->
                 header(FlowFrameType.HELLO, head, 16).putLong(table).putLong(secret);
             case FlowFrame.Begin(var head, var buckets) ->
@@ -66,6 +62,7 @@ final class FlowFrameWriter {
                 answer(FlowFrameType.ASK, stream, 0, BITMAP).put(buckets.toByteArray());
             case FlowFrame.Again again -> answer(FlowFrameType.AGAIN, again.stream(), 0, 0);
         };
+        return encoded.array();
     }
 
     static ByteBuffer header(FlowFrameType type, FlowFrame.Head head, int body) {

@@ -1,7 +1,6 @@
 package io.weir.flow;
 
 import io.weir.model.NodeId;
-import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
 
@@ -107,10 +106,6 @@ record FlowOwners(
     /** Resends a flow that the peer has reported as closed, but that this node still forwards. */
     void resend(NodeId peer, FlowRecord flow, long now) {
         outgoing(peer).ifPresent(stream -> own.find(flow).ifPresent(found -> stream.change(true, found, now, now)));
-    }
-
-    void resend(NodeId peer, BitSet buckets) {
-        outgoing(peer).ifPresent(stream -> stream.resend(buckets));
     }
 
     Optional<NodeId> otherOwner(NodeId owner, FlowRecord flow) {

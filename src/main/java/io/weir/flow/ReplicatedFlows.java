@@ -10,7 +10,6 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -185,7 +184,8 @@ final class ReplicatedFlows {
 
     /** Resends the flows that both this node and the peer claim to own, so that the peer sees the conflict. */
     void resendContested(long now) {
-        owners.resend(owner, requests.settle(now));
+        BitSet buckets = requests.settle(now);
+        owners.outgoing(owner).ifPresent(stream -> stream.resend(buckets));
     }
 
     BitSet due(long now) {
@@ -216,22 +216,7 @@ final class ReplicatedFlows {
 
     private void dropUnreported(boolean takeOver) {
         Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
-        Predicate<FlowRecord> ownerless = flow -> {
-            if (flows.contains(flows.of(flow))) {
-                return false;
-            }
-            NodeId other = owners.otherOwner(owner, flow).orElse(null);
-            if (other == null) {
-                owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
-                return true;
-            }
-            List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
-            batch.add(flow);
-            if (batch.size() == HAND_OVER_BATCH) {
-                shadows.handOver(owner, other, others.remove(other));
-            }
-            return false;
-        };
+        Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, others);
         if (takeOver) {
             shadows.claim(owner, ownerless);
         } else {
@@ -277,9 +262,7 @@ final class ReplicatedFlows {
                 }
             }
         }
-        if (!closed.isEmpty()) {
-            close(closed, now);
-        }
+        close(closed, now);
         if (!open.isEmpty()) {
             put(open, contested, now);
         }
@@ -314,23 +297,34 @@ final class ReplicatedFlows {
         Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
         for (FlowRecord flow : closed) {
             flows.remove(flows.of(flow));
-            Optional<NodeId> other = owners.otherOwner(owner, flow);
             if (owners.isOwn(flow)) {
                 gone.add(flow);
                 if (!flow.closeFlags().isDeleted()) {
                     owners.resend(owner, flow, now);
                 }
-            } else if (other.isPresent()) {
-                others.computeIfAbsent(other.get(), _ -> new ArrayList<>()).add(flow);
-            } else {
+            } else if (!reassign(flow, others)) {
                 gone.add(flow);
-                owners.requestFromOthers(owner, flow);
             }
         }
         if (!gone.isEmpty()) {
             shadows.remove(owner, gone);
         }
         handOver(others);
+    }
+
+    /** Queues a replica for {@link #handOver} to another peer that reports its flow. Returns false if there is none. */
+    private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
+        NodeId other = owners.otherOwner(owner, flow).orElse(null);
+        if (other == null) {
+            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
+            return false;
+        }
+        List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
+        batch.add(flow);
+        if (batch.size() == HAND_OVER_BATCH) {
+            shadows.handOver(owner, other, others.remove(other));
+        }
+        return true;
     }
 
     private void handOver(Map<NodeId, List<FlowRecord>> others) {

@@ -51,7 +51,9 @@ public interface Shadows {
     long claim(NodeId owner, Predicate<FlowRecord> isOwn);
 
     /** Removes all replicated flows of a peer that will not return, and returns their number. */
-    long forget(NodeId owner);
+    default long forget(NodeId owner) {
+        return removeIf(owner, _ -> true);
+    }
 
     /** Returns the peers that have flows in this table, including flows stored before this node restarted. */
     Set<NodeId> owners();

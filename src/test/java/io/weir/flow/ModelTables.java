@@ -351,11 +351,6 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     @Override
-    public long forget(NodeId owner) {
-        return removeIf(owner, _ -> true);
-    }
-
-    @Override
     public Set<NodeId> owners() {
         return shadows.values().stream().map(Shadow::owner).collect(Collectors.toCollection(TreeSet::new));
     }

@@ -166,11 +166,6 @@ public final class ShadowTable implements Shadows {
     }
 
     @Override
-    public long forget(NodeId owner) {
-        return walk(FlowCommandAbi.ORDER_REMOVE, owner, flow -> true);
-    }
-
-    @Override
     public Set<NodeId> owners() {
         return owners.all();
     }
