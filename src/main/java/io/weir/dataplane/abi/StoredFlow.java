@@ -33,13 +33,6 @@ public final class StoredFlow {
     /** The flow table index at which {@link #bucket} starts. */
     private int firstPlace;
 
-    /** Copies a bucket into this cursor. Call {@link #next} to move to the first record. */
-    public void load(int bucketIndex, MemorySegment bucket) {
-        MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
-        firstPlace = bucketIndex << WAY_BITS;
-        start = -WAYS.width();
-    }
-
     /** Loads the answer to an {@code ORDER_READ} command. Returns false if the data path did not find the flow. */
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
@@ -49,22 +42,17 @@ public final class StoredFlow {
         return state() != FlowState.NONE;
     }
 
-    public boolean next() {
+    /** Visits the records of a bucket. If the visitor returns false, stays on that record and returns false. */
+    public boolean each(MemorySegment key, MemorySegment value, Predicate<StoredFlow> visitor) {
+        MemorySegment.copy(value, ValueLayout.JAVA_BYTE, WAYS.offset(), bucket, 0, bucket.length);
+        firstPlace = key.get(ValueLayout.JAVA_INT, 0) << WAY_BITS;
         int state = FlowAbi.Flow.STATE.offset();
-        for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
+        for (int at = 0; at < bucket.length; at += WAYS.width()) {
             if (bucket[at + state] != 0) { // state 0 is a free slot, or the second half of an IPv6 record
                 start = at;
-                return true;
-            }
-        }
-        return false;
-    }
-
-    public boolean each(MemorySegment key, MemorySegment bucket, Predicate<StoredFlow> visitor) {
-        load(key.get(ValueLayout.JAVA_INT, 0), bucket);
-        while (next()) {
-            if (!visitor.test(this)) {
-                return false;
+                if (!visitor.test(this)) {
+                    return false;
+                }
             }
         }
         return true;

@@ -37,30 +37,25 @@ public final class FlowLookup {
 
     /** The returned record is valid until the next call. */
     public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
+        // Compare the client port first, because that rules out most records without allocating an object.
+        Predicate<StoredFlow> isOther = stored -> stored.clientPort() != client.port()
+                || stored.protocol() != protocol.number()
+                || !stored.client().equals(client)
+                || !stored.vip().equals(vip)
+                || !wanted.test(stored);
         int first = places.bucket(client, protocol.number());
         for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
             key.set(ValueLayout.JAVA_INT, 0, first ^ next);
             if (!table.lookup(key, bucket)) {
                 break;
             }
-            record.load(first ^ next, bucket);
-            while (record.next()) {
-                if (recordMatches(client, vip, protocol) && wanted.test(record)) {
-                    return Optional.of(record);
-                }
+            if (!record.each(key, bucket, isOther)) {
+                return Optional.of(record);
             }
             if (FlowAbi.FlowBucket.OVERFLOWED.get(bucket) == 0) {
                 break;
             }
         }
         return Optional.empty();
-    }
-
-    /** Compares the client port first, because that rules out most records without allocating an object. */
-    private boolean recordMatches(Flow.Peer client, Flow.Peer vip, Protocol protocol) {
-        return record.clientPort() == client.port()
-                && record.protocol() == protocol.number()
-                && record.client().equals(client)
-                && record.vip().equals(vip);
     }
 }

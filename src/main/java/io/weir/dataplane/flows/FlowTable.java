@@ -55,10 +55,9 @@ public final class FlowTable {
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            walkRecords(maps.map(MapShape.FLOWS), stored -> {
-                Optional<TrackedFlow> flow = reader.read(stored);
-                return flow.isEmpty() || visitor.test(flow.get());
-            });
+            walkRecords(
+                    maps.map(MapShape.FLOWS),
+                    stored -> !stored.state().isConfirmed() || visitor.test(reader.read(stored)));
         }
     }
 
@@ -68,7 +67,7 @@ public final class FlowTable {
                 if (stored.state().isConfirmed()
                         && wanted.test(
                                 new Cursor(stored.client(), stored.vip(), Protocol.ofNumber(stored.protocol())))) {
-                    reader.read(stored).ifPresent(visitor);
+                    visitor.accept(reader.read(stored));
                 }
                 return true;
             });
@@ -127,12 +126,12 @@ public final class FlowTable {
     public List<TrackedFlow> find(List<Cursor> positions, FlowCommands commands) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
-            commands.read(positions, stored -> found.add(reader.read(stored).orElseThrow()));
+            commands.read(positions, stored -> found.add(reader.read(stored)));
         }
         return found;
     }
 
-    /** Decodes flow records. All ages are relative to the time at which this reader was created. */
+    /** Decodes the records of confirmed flows. All ages are relative to the time at which this reader was created. */
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
@@ -142,11 +141,7 @@ public final class FlowTable {
         private final long now = new Counters(maps).jiffies();
         private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 
-        Optional<TrackedFlow> read(StoredFlow stored) {
-            FlowState state = stored.state();
-            if (!state.isConfirmed()) {
-                return Optional.empty();
-            }
+        TrackedFlow read(StoredFlow stored) {
             boolean isOpen = stored.isOpen();
             // Do not use lambdas that capture variables here. They are slow to create, because Weir runs without the
             // C2 JIT compiler.
@@ -162,8 +157,8 @@ public final class FlowTable {
                     stored.splice(),
                     routes.isPresent() ? routes.get().of(stored) : Optional.empty());
             int target = stored.getInt(FlowAbi.Flow.TARGET);
-            boolean isSilent = state == FlowState.SILENT && !isOpen;
-            return Optional.of(new TrackedFlow(flow, stored.proxy(), target, isSilent, stored.source(sources)));
+            boolean isSilent = stored.state() == FlowState.SILENT && !isOpen;
+            return new TrackedFlow(flow, stored.proxy(), target, isSilent, stored.source(sources));
         }
 
         @Override
