@@ -54,34 +54,29 @@ final class ShadowOwners {
     }
 
     long count(NodeId owner) {
-        Integer number = numbers.get(owner);
-        return number == null ? 0 : count(number);
+        return known(owner).map(this::count).orElse(0L);
     }
 
     Set<Integer> nameless() {
         return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
 
-    OptionalInt known(NodeId owner) {
-        Integer number = numbers.get(owner);
-        return number == null ? OptionalInt.empty() : OptionalInt.of(number);
+    Optional<Integer> known(NodeId owner) {
+        return Optional.ofNullable(numbers.get(owner));
     }
 
-    OptionalInt number(NodeId owner) {
-        OptionalInt known = known(owner);
-        if (known.isPresent()) {
-            return known;
+    /** Returns the peer's id, and assigns one if necessary. Empty if all ids are in use. */
+    Optional<Integer> number(NodeId owner) {
+        if (!numbers.containsKey(owner)) {
+            if (free().isEmpty()) {
+                numbers.values().removeIf(number -> count(number) == 0);
+            }
+            free().ifPresent(number -> {
+                write(number, owner, 0);
+                numbers.put(owner, number);
+            });
         }
-        OptionalInt free = free();
-        if (free.isEmpty()) {
-            numbers.values().removeIf(number -> count(number) == 0);
-            free = free();
-        }
-        free.ifPresent(number -> {
-            write(number, owner, 0);
-            numbers.put(owner, number);
-        });
-        return free;
+        return known(owner);
     }
 
     private OptionalInt free() {

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -62,10 +62,7 @@ public final class ShadowTable implements Shadows {
 
         this.codec = codec;
         this.owners = new ShadowOwners(maps);
-        Set<Integer> nameless = owners.nameless();
-        if (!nameless.isEmpty()) {
-            walk(FlowCommandAbi.ORDER_REMOVE, nameless, flow -> true);
-        }
+        owners.nameless().forEach(number -> walk(FlowCommandAbi.ORDER_REMOVE, number, _ -> true));
     }
 
     /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
@@ -91,7 +88,7 @@ public final class ShadowTable implements Shadows {
 
     @Override
     public Result put(NodeId owner, List<FlowRecord> flows) {
-        OptionalInt number = owners.number(owner);
+        Optional<Integer> number = owners.number(owner);
         if (number.isEmpty()) {
             return new Result(0, List.of(), flows, List.of());
         }
@@ -103,7 +100,7 @@ public final class ShadowTable implements Shadows {
         List<FlowRecord> refused = new ArrayList<>();
         List<FlowRecord> unknown = new ArrayList<>();
         int[] stored = {0};
-        commands.runAll(flows, writer(FlowCommandAbi.ORDER_PUT, number.getAsInt()), (flow, result) -> {
+        commands.runAll(flows, writer(FlowCommandAbi.ORDER_PUT, number.get()), (flow, result) -> {
             switch (result) {
                 case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                 case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
@@ -144,14 +141,14 @@ public final class ShadowTable implements Shadows {
 
     @Override
     public void handOver(NodeId from, NodeId to, List<FlowRecord> flows) {
-        OptionalInt owner = owners.known(from);
-        OptionalInt newOwner = owners.number(to);
+        Optional<Integer> owner = owners.known(from);
+        Optional<Integer> newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
             return; // one of the peers has no id, so the flows keep their old owner until the next full sync
         }
         commands.runAll(flows, (flow, command) -> {
-            codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
-            FlowCommandAbi.FlowOrder.HEIR.set(command, newOwner.getAsInt());
+            codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);
+            FlowCommandAbi.FlowOrder.HEIR.set(command, newOwner.get());
         });
     }
 
@@ -198,28 +195,22 @@ public final class ShadowTable implements Shadows {
     }
 
     private long walk(int order, NodeId owner, Predicate<FlowRecord> filter) {
-        OptionalInt number = owners.known(owner);
-        return number.isEmpty() ? 0 : walk(order, Set.of(number.getAsInt()), filter);
+        return owners.known(owner).map(number -> walk(order, number, filter)).orElse(0L);
     }
 
-    /**
-     * Runs a data path command on replicated flows, and returns how many flows it changed.
-     *
-     * @param numbers the ids of the peers whose flows are visited
-     */
-    private long walk(int order, Set<Integer> numbers, Predicate<FlowRecord> filter) {
+    /** Runs a data path command on the replicas of the peer with this id, and returns how many it changed. */
+    private long walk(int order, int owner, Predicate<FlowRecord> filter) {
         long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(maps);
         long[] done = {0};
-        FlowCommands.Batch<Map.Entry<FlowRecord, Integer>> batch = commands.batch(
-                (owned, command) -> codec.write(command, order, owned.getValue(), owned.getKey(), sources),
-                (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
+        FlowCommands.Batch<FlowRecord> batch = commands.batch(
+                writer(order, owner), (_, result) -> done[0] += result == FlowCommandAbi.ORDER_DONE ? 1 : 0);
         FlowTable.walkRecords(maps.map(MapShape.FLOWS), stored -> {
-            if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
+            if (stored.state() == FlowState.SHADOWED && stored.owner() == owner) {
 
                 FlowRecord flow = codec.flow(stored, now, addresses);
                 if (filter.test(flow)) {
-                    batch.add(Map.entry(flow, stored.owner()));
+                    batch.add(flow);
                 }
             }
             return true;
