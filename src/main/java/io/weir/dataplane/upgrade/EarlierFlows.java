@@ -3,25 +3,12 @@ package io.weir.dataplane.upgrade;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.host.MapSets;
 import io.weir.model.Flow;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /** Reads the flows from the BPF maps of the data path that an upgrade replaces. */
 interface EarlierFlows {
-
-    /** An empty reader. It is used when the new data path shares the old flow table, so no flows need copying. */
-    EarlierFlows NONE = new EarlierFlows() {
-        @Override
-        public void each(Consumer<EarlierFlow> consumer) {}
-
-        @Override
-        public void eachReplica(ObjIntConsumer<EarlierFlow> consumer) {}
-
-        @Override
-        public boolean has(Flow.Peer client, Flow.Peer vip, int protocol) {
-            return true;
-        }
-    };
 
     /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
@@ -31,6 +18,11 @@ interface EarlierFlows {
 
     /** Whether this flow is still established in the pre-upgrade maps. Returns true if that is unknown. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
+
+    /** Returns a reader without tables, for a new data path that shares the old flow table and so copies no flows. */
+    static EarlierFlows none() {
+        return new PairedFlows(Map.of());
+    }
 
     /** Chooses the reader for the old maps. Their names show which flow format they use. */
     static EarlierFlows in(MapSets.Opened source) {

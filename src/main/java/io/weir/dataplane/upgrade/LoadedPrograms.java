@@ -44,23 +44,18 @@ public record LoadedPrograms(
         record.requireHere();
         record.open();
         pins.sets().tidy();
-        Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
             // Finish the interrupted migration first, and only then resize the maps.
-            LoadedPrograms finished = load(settings, Set.of(), record, options);
-            if (mapsToReplace(finished.objects().maps(), sizes).isEmpty()) {
+            LoadedPrograms finished = load(settings, false, record, options);
+            if (mapsToReplace(finished.objects().maps(), Sizes.of(settings)).isEmpty()) {
                 return finished;
             }
             finished.close();
         }
-        Set<String> replaced;
-        try (MapSets.Opened own = pins.sets().openOwn()) {
-            replaced = mapsToReplace(own.maps(), sizes);
-        }
-        return load(settings, replaced, record, options);
+        return load(settings, true, record, options);
     }
 
-    private static LoadedPrograms load(Settings settings, Set<String> replaced, HostRecord record, Options options) {
+    private static LoadedPrograms load(Settings settings, boolean mayResize, HostRecord record, Options options) {
         MapSets sets = record.pins().sets();
         Sizes sizes = Sizes.of(settings);
         List<MapSets.Opened> opened = new ArrayList<>();
@@ -69,7 +64,9 @@ public record LoadedPrograms(
             opened.add(own);
             sets.others().forEach(set -> opened.add(MapSets.Opened.of(set)));
             Map<String, BpfMap> adopted = new HashMap<>(own.maps());
-            adopted.keySet().removeAll(replaced);
+            if (mayResize) {
+                adopted.keySet().removeAll(mapsToReplace(own.maps(), sizes));
+            }
             BpfObjects objects = BpfObjects.begin(options.files(), sizes, adopted);
             try {
                 // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.

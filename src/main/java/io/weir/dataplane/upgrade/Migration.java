@@ -17,7 +17,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 import io.weir.model.Plural;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,7 +102,8 @@ final class Migration {
     private static final Set<String> FIELDS_NOT_COPIED =
             Set.of("active", "open", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
-    private final Map<String, MapCopy> copies = new LinkedHashMap<>();
+    private final List<MapCopy> mapCopies = new ArrayList<>();
+    private final List<MapCopy> counterCopies = new ArrayList<>();
     private final List<String> incompatible = new ArrayList<>();
     private final FlowCommands commands;
     private final EarlierFlows flows;
@@ -120,15 +120,16 @@ final class Migration {
         this.commands = commands;
         this.table = objects.map(MapShape.FLOWS);
         BpfMap earlier = before.get(MapShape.FLOWS);
-        this.flows = earlier != null && isShared(earlier, table) ? EarlierFlows.NONE : EarlierFlows.in(source);
+        this.flows = earlier != null && isShared(earlier, table) ? EarlierFlows.none() : EarlierFlows.in(source);
         this.isExpiryPaused = source.isOwnAbi();
         for (Btf.MapDeclaration shape : Abi.maps()) {
             BpfMap from = before.get(shape.name());
             if (from == null || NOT_COPIED.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
                 continue;
             }
+            List<MapCopy> copies = COUNTS.contains(shape.name()) ? counterCopies : mapCopies;
             MapCopy.between(shape, from, objects.map(shape.name()), source.isOwnAbi(), FIELDS_NOT_COPIED)
-                    .ifPresentOrElse(copy -> copies.put(shape.name(), copy), () -> incompatible.add(shape.name()));
+                    .ifPresentOrElse(copies::add, () -> incompatible.add(shape.name()));
         }
     }
 
@@ -148,7 +149,7 @@ final class Migration {
     /** Copies all maps except for flows and counters. Call this before any BPF program starts to use the new maps. */
     void copyMaps() {
         hasCopiedMaps = true;
-        copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
+        mapCopies.forEach(copy -> lost += copy.copyAll());
     }
 
     /** Copies the flows to the new table. An existing copy is overwritten only if its state is outdated. */
@@ -204,11 +205,7 @@ final class Migration {
 
     /** Call this before any BPF program starts to use the new maps. */
     void copyCounts() {
-        copies.forEach((name, copy) -> {
-            if (COUNTS.contains(name)) {
-                copy.copyCounts();
-            }
-        });
+        counterCopies.forEach(MapCopy::copyCounts);
     }
 
     /**

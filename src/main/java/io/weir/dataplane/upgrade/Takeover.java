@@ -275,7 +275,7 @@ public final class Takeover implements AutoCloseable {
                 : "adopted " + Plural.of(adopted.size(), "map");
         StringBuilder text = new StringBuilder(done);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));
-        return text + "; the tables take " + MemoryEstimate.of(objects, sizes).text();
+        return text + "; the tables take " + MemoryEstimate.text(objects, sizes);
     }
 
     @Override
@@ -309,17 +309,14 @@ public final class Takeover implements AutoCloseable {
      * Estimates the kernel memory of the maps. A hash map needs 48 bytes per element besides key and value, and 16
      * bytes per bucket. A map that is not preallocated grows as it fills. Each of its elements needs 8 more bytes, and
      * is rounded up to a size class of the kernel's allocator.
-     *
-     * @param now the bytes allocated immediately
-     * @param full the bytes allocated when every map is full
      */
-    private record MemoryEstimate(long now, long full) {
+    private static final class MemoryEstimate {
 
         private static final int ELEMENT_BYTES = 48;
         private static final int BUCKET_BYTES = 16;
         private static final int LIST_BYTES = 8;
 
-        static MemoryEstimate of(BpfObjects objects, Sizes sizes) {
+        static String text(BpfObjects objects, Sizes sizes) {
             long now = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portSets() : 0;
             long full = now;
             for (BpfMap map : objects.maps().values()) {
@@ -332,10 +329,6 @@ public final class Takeover implements AutoCloseable {
                 now += buckets + (preallocated ? elements : 0);
                 full += buckets + elements;
             }
-            return new MemoryEstimate(now, full);
-        }
-
-        String text() {
             return (now >> 20) + " MB, " + (full >> 20) + " MB when full";
         }
 
