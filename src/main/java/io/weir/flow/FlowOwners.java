@@ -24,15 +24,15 @@ record FlowOwners(
         outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
     }
 
-    /** @param at the time at which the data path reported the flow */
-    void opened(FlowRecord flow, long at, long now) {
+    /** Reports that a flow has opened or closed. {@code at} is the time at which the data path reported that. */
+    void changed(boolean open, FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
         }
         endDisplaced(flow, at, now);
-        index.opened(flow);
+        index.changed(open, flow);
         for (OutgoingStream peer : outgoing.values()) {
-            peer.change(true, flow, at, now);
+            peer.change(open, flow, at, now);
         }
     }
 
@@ -47,17 +47,6 @@ record FlowOwners(
                     peer.change(true, flow, at, now);
                 }
             }
-        }
-    }
-
-    void closed(FlowRecord flow, long at, long now) {
-        if (outgoing.isEmpty()) {
-            return;
-        }
-        endDisplaced(flow, at, now);
-        index.closed(flow);
-        for (OutgoingStream peer : outgoing.values()) {
-            peer.change(false, flow, at, now);
         }
     }
 
@@ -99,7 +88,7 @@ record FlowOwners(
     /** Reports this node's own flow as closed, because a peer has taken the flow over. */
     void giveUp(FlowRecord flow, long now) {
         if (index.contains(flow)) {
-            closed(flow, now, now);
+            changed(false, flow, now, now);
         }
     }
 

@@ -34,15 +34,15 @@ final class OwnFlowIndex {
         this.makeSpecial = _ -> new FlowFingerprintSet(secret);
     }
 
-    void opened(FlowRecord flow) {
-        put(flow, flows.of(flow));
-        opened[flow.kind().ordinal()]++;
-    }
-
-    void closed(FlowRecord flow) {
+    void changed(boolean open, FlowRecord flow) {
         long fingerprint = flows.of(flow);
-        removeSpecial(fingerprint);
-        flows.remove(fingerprint);
+        if (open) {
+            put(flow, fingerprint);
+            opened[flow.kind().ordinal()]++;
+        } else {
+            removeSpecial(fingerprint);
+            flows.remove(fingerprint);
+        }
     }
 
     private void removeSpecial(long fingerprint) {

@@ -79,7 +79,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void opened(FlowRecord flow, long at) {
-        event(now -> exchange.owners.opened(flow, at, now));
+        event(now -> exchange.owners.changed(true, flow, at, now));
     }
 
     @Override
@@ -89,7 +89,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void closed(FlowRecord flow, long at) {
-        event(now -> exchange.owners.closed(flow, at, now));
+        event(now -> exchange.owners.changed(false, flow, at, now));
     }
 
     private void event(LongConsumer event) {

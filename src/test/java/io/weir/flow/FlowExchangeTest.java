@@ -80,11 +80,11 @@ class FlowExchangeTest {
     void a_replicated_flow_has_the_correct_age_even_if_the_sending_node_stalled() {
         nodes.run(Duration.ofSeconds(1));
         long began = nodes.now();
-        one.exchange.owners.opened(Flows.numbered(1), began, began);
+        one.exchange.owners.changed(true, Flows.numbered(1), began, began);
         nodes.skip(Duration.ofMillis(400));
-        one.exchange.owners.opened(Flows.numbered(2), began, nodes.now());
+        one.exchange.owners.changed(true, Flows.numbered(2), began, nodes.now());
         nodes.run(Duration.ofMillis(10));
-        one.exchange.owners.opened(Flows.numbered(3), began, nodes.now());
+        one.exchange.owners.changed(true, Flows.numbered(3), began, nodes.now());
         nodes.run(Duration.ofMillis(10));
 
         for (int number = 1; number <= 3; number++) {

@@ -60,11 +60,7 @@ final class FlowNode implements Process {
     public void tick() {
         while (!machine.events.isEmpty()) {
             Machine.Event event = machine.events.remove();
-            if (event.open()) {
-                exchange.owners.opened(event.flow(), now(), now());
-            } else {
-                exchange.owners.closed(event.flow(), now(), now());
-            }
+            exchange.owners.changed(event.open(), event.flow(), now(), now());
         }
         int turns = 0;
         do {

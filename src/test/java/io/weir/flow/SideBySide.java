@@ -65,11 +65,7 @@ final class SideBySide {
             exchange = new FlowExchange(id, tables, tables, new Random(now), DIGESTS.toNanos(), now);
             FlowExchange of = exchange;
             tables.onEvent((open, flow) -> {
-                if (open) {
-                    of.owners.opened(flow, now, now);
-                } else {
-                    of.owners.closed(flow, now, now);
-                }
+                of.owners.changed(open, flow, now, now);
             });
         }
 
