@@ -85,6 +85,20 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(err.toString()).contains("192.0.2.251 is an address of this host");
     }
 
+    @Test
+    void peer_none_sets_up_a_single_node() {
+        switchOver("--peer", "none");
+        assertThat(etc.resolve("weir/weir.edn"))
+                .content()
+                .contains("192.0.2.21")
+                .doesNotContain(":cluster");
+        assertThat(etc.resolve("weir/keyring")).doesNotExist();
+
+        assertThat(setup("--from", etc.resolve("haproxy/haproxy.cfg").toString(), "--peer", "none", "--shared"))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("--shared needs the other node");
+    }
+
     /** Also checks that setup adds Weir's readiness check to keepalived.conf. */
     @Test
     void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {

@@ -227,7 +227,9 @@ final class SetupCommand extends CliCommand {
     }
 
     private void switchOver(Path file) {
-        refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
+        Optional<IpAddress> peer = CommandFailure.parsing(
+                "--peer", () -> peers.stream().findFirst().flatMap(SetupQuestions::peer));
+        refuseIf(shared && peer.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
                 hasOptionsOtherThan("from|peer|shared|source-address") || peers.size() > 1,
                 "--from takes the services from its file and keeps the VRRP settings of keepalived.conf. It accepts only"
@@ -241,8 +243,6 @@ final class SetupCommand extends CliCommand {
                             + ", or edit the output of 'weir import' by hand");
         }
         Switchover switchover = new Switchover(services(), imported, etc);
-        Optional<IpAddress> peer =
-                SetupQuestions.addresses("--peer", peers).stream().findFirst();
         List<IpAddress> addresses = SetupQuestions.addresses("--source-address", sources);
         SetupFiles files = switchover.files(peer, shared, addresses);
         files.requireValid(services());

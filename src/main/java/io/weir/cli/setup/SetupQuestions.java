@@ -238,7 +238,7 @@ public final class SetupQuestions {
         return peer(words(Part.PEER).getFirst());
     }
 
-    private static Optional<IpAddress> peer(String word) {
+    public static Optional<IpAddress> peer(String word) {
         return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
     }
 
