@@ -39,6 +39,7 @@ public final class ReadyFile implements AutoCloseable {
     private boolean wasInSync;
     private boolean failing;
     private String written;
+    private String logged;
     private volatile Optional<String> reason = Optional.empty();
 
     /**
@@ -55,6 +56,7 @@ public final class ReadyFile implements AutoCloseable {
         this.snapshots = snapshots;
         this.outOfSync = outOfSync;
         this.written = file.text().strip();
+        this.logged = written;
         this.wasInSync = written.equals(READY);
         update();
         scheduler.loop("ready", this::sleepAndUpdate);
@@ -97,10 +99,12 @@ public final class ReadyFile implements AutoCloseable {
         reason = findObstacle();
         String text = reason.map(cause -> "not-ready " + cause.replaceAll("\\s+", " "))
                 .orElse(READY);
-        if (!text.equals(written)) {
-            if (file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {
-                written = text;
-            }
+        if (!text.equals(written)
+                && file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {
+            written = text;
+        }
+        if (!text.equals(logged)) {
+            logged = text;
             reason.ifPresentOrElse(
                     cause -> LOG.warn("this host is not ready for the VIPs: {}", cause),
                     () -> LOG.info("this host is ready for the VIPs"));

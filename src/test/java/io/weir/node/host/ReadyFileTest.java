@@ -2,6 +2,9 @@ package io.weir.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.weir.engine.Conditions;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
@@ -22,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class ReadyFileTest {
 
@@ -90,6 +94,30 @@ class ReadyFileTest {
             broken.set(false);
             awaitText("ready");
         }
+    }
+
+    @Test
+    void each_change_is_logged_once_while_the_file_cannot_be_written() throws IOException {
+        Path blocker = Files.createDirectories(RuntimeFile.READY.path(pins));
+        Logger logger = (Logger) LoggerFactory.getLogger(ReadyFile.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try (ReadyFile file = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+            file.update();
+            standstill = Optional.of("forwarding is off");
+            file.update();
+            Files.delete(blocker);
+            file.update();
+            assertThat(text()).isEqualTo("not-ready forwarding is off");
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .containsExactly(
+                        "this host is not ready for the VIPs: it draws connections of lb-2",
+                        "this host is not ready for the VIPs: forwarding is off");
     }
 
     private Snapshot snapshot() {
