@@ -23,7 +23,7 @@ public final class Descriptor implements AutoCloseable {
     public void close() {
         int open = number.getAndSet(-1);
         if (open >= 0) {
-            Libc.close(open);
+            Libc.CLOSE.callErrno(open);
         }
     }
 }

@@ -33,7 +33,7 @@ public final class Libc {
     private static final int TIME_ERROR = 5;
     private static final int SO_NETNS_COOKIE = 71;
 
-    private static final NativeFunction CLOSE = libc("close", JAVA_INT, JAVA_INT);
+    static final NativeFunction CLOSE = libc("close", JAVA_INT, JAVA_INT);
     private static final NativeFunction OPEN = libc("open", JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction FCNTL = libc("fcntl", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     private static final NativeFunction MMAP =
@@ -57,10 +57,6 @@ public final class Libc {
             libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
 
     private Libc() {}
-
-    public static void close(int descriptor) {
-        CLOSE.callErrno(descriptor);
-    }
 
     public static int duplicate(int descriptor) {
         return (int) FCNTL.checkErrno("duplicating a descriptor", descriptor, F_DUPFD_CLOEXEC, 0);

@@ -241,7 +241,7 @@ public final class Demo implements AutoCloseable {
 
     private static void removeNetwork() {
         DemoNetwork.endProcesses();
-        if (DemoNetwork.hasBalancer() && Files.exists(PINS)) {
+        if (DemoNetwork.existing().contains(DemoNetwork.BALANCER) && Files.exists(PINS)) {
             detach();
         }
         DemoNetwork.remove();

@@ -57,15 +57,11 @@ final class DemoNetwork {
         }
     }
 
-    static boolean hasBalancer() {
-        return existing().contains(BALANCER);
-    }
-
     static void remove() {
         existing().forEach(name -> run("ip", "netns", "del", name));
     }
 
-    private static List<String> existing() {
+    static List<String> existing() {
         List<String> all = run("ip", "netns", "list")
                 .lines()
                 .map(line -> line.split(" ")[0])

@@ -6,36 +6,31 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /** Sends complete IP packets (raw(7)) from the calling thread's network namespace. Needs CAP_NET_RAW. */
-public final class RawSocket implements AutoCloseable {
+public final class RawSocket {
 
     private static final int IPPROTO_RAW = 255;
 
     /** The size of struct sockaddr_in6; struct sockaddr_in is shorter. */
     private static final int ADDRESS_BYTES = 28;
 
-    private final ByteBuffer destination = ByteBuffer.allocate(ADDRESS_BYTES).order(ByteOrder.nativeOrder());
-    private final Descriptor socket;
+    private RawSocket() {}
 
     /**
+     * Sends a packet on a new socket. A shared socket's buffer would fill up with packets waiting for ARP.
+     *
+     * @param packet the packet with its IP header; the kernel fills in the IPv4 header checksum
      * @param address the destination, 4 or 16 bytes in network order
      * @param zone the interface index, if the destination is link-local
      */
-    public RawSocket(byte[] address, int zone) {
+    public static void send(byte[] packet, byte[] address, int zone) {
         int family = Libc.family(address);
-        destination
+        ByteBuffer destination = ByteBuffer.allocate(ADDRESS_BYTES)
+                .order(ByteOrder.nativeOrder())
                 .putShort(0, (short) family)
                 .put(family == Libc.AF_INET ? 4 : 8, address)
                 .putInt(24, zone);
-        socket = Libc.socket("opening a raw socket", family, Libc.SOCK_RAW_CLOEXEC, IPPROTO_RAW);
-    }
-
-    /** @param packet the packet with its IP header; the kernel fills in the IPv4 header checksum */
-    public void send(byte[] packet) {
-        Libc.send("sending a packet", socket, packet, 0, destination.array());
-    }
-
-    @Override
-    public void close() {
-        socket.close();
+        try (Descriptor socket = Libc.socket("opening a raw socket", family, Libc.SOCK_RAW_CLOEXEC, IPPROTO_RAW)) {
+            Libc.send("sending a packet", socket, packet, 0, destination.array());
+        }
     }
 }

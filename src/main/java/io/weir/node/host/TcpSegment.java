@@ -21,11 +21,8 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
         return family == Family.V4 ? 20 : 40;
     }
 
-    /** Sends the segment on a new socket. A shared socket's buffer would fill up with segments waiting for ARP. */
     public void send(int flags, int sequence, int interfaceIndex) {
-        try (RawSocket socket = new RawSocket(destination.bytes(), interfaceIndex)) {
-            socket.send(packet(flags, sequence));
-        }
+        RawSocket.send(packet(flags, sequence), destination.bytes(), interfaceIndex);
     }
 
     private byte[] packet(int flags, int sequence) {
