@@ -17,6 +17,7 @@ import io.weir.model.Settings;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
 import io.weir.node.host.HostObstacles;
+import io.weir.node.host.Obstacles;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
@@ -58,18 +59,18 @@ public final class Doctor {
             Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();
             Settings settings = desired.settings();
             Path keepalived = etc.resolve("keepalived/keepalived.conf");
-            FirewallChecks firewall = new FirewallChecks();
+            Obstacles firewall = Obstacles.ofThisHost();
             List<Finding> found = new ArrayList<>(HostObstacles.ofFirewall(desired));
             found.addAll(HostRequirements.addressHook(settings));
             if (settings.control().cluster().enabled()) {
-                found.addAll(firewall.peers(settings.control().cluster(), services.network()));
+                found.addAll(firewall.ofPeers(settings.control().cluster(), services.network()));
             }
             if (settings.bgp().enabled()) {
-                found.addAll(firewall.bfd(desired));
+                found.addAll(firewall.ofBfd(desired));
             }
             if (settings.control().vrrpNotifyFifo().isPresent() && Files.exists(keepalived)) {
                 KeepalivedFile file = new KeepalivedFile(keepalived);
-                found.addAll(firewall.adverts(file));
+                found.addAll(firewall.ofAdverts(file));
                 found.addAll(VipChecks.KEEPALIVED_HOST.missingScripts(file));
                 found.addAll(VipChecks.KEEPALIVED_HOST.selinux(file));
             }
@@ -127,7 +128,7 @@ public final class Doctor {
         }
         if (desired.settings().bgp().enabled()) {
             check("BIRD", vips::announcements);
-            check("the firewall", () -> new FirewallChecks().bfd(desired));
+            check("the firewall", () -> Obstacles.ofThisHost().ofBfd(desired));
             if (!desired.settings().sourceNetworks().isEmpty()) {
                 check("the source networks", () -> new ReplyRouteChecks(desired, network).examine());
             }
@@ -177,7 +178,7 @@ public final class Doctor {
     private void peers(Desired desired) {
         Cluster cluster = desired.settings().control().cluster();
         PeerChecks peers = new PeerChecks(cluster);
-        findings.addAll(new FirewallChecks().peers(cluster, network));
+        findings.addAll(Obstacles.ofThisHost().ofPeers(cluster, network));
         findings.addAll(peers.peers());
         if (nodePid(desired).isPresent()) {
             findings.addAll(peers.ownNode());

@@ -3,7 +3,6 @@ package io.weir.cli.doctor;
 import io.weir.linux.KernelFile;
 import io.weir.linux.files.OwnFiles;
 import io.weir.node.host.ListeningAddress;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,11 +53,11 @@ final class Sandbox {
 
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
-        if (isProvided(file) || isInOwnDirectory(realPath(file))) {
+        if (isProvided(file) || isInOwnDirectory(OwnFiles.realPath(file))) {
             return Optional.empty(); // systemd creates these directories and makes the service's user their owner
         }
         return hiddenBy(file)
-                .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(realPath(file))))
+                .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(OwnFiles.realPath(file))))
                 .map(setting -> "the service cannot write " + file + " (" + setting + " in its unit): choose a place in"
                         + " /var/log/weir or /var/lib/weir, or add ReadWritePaths= with 'systemctl edit weir'")
                 .or(() -> denied(OwnFiles.nearestExisting(file)));
@@ -126,7 +125,7 @@ final class Sandbox {
     private boolean isReadOnly(Path file) {
         return properties.apply("ProtectSystem").equals("strict")
                 && !isBelow(file, "/dev", "/proc", "/sys")
-                && paths("ReadWritePaths").map(Sandbox::realPath).noneMatch(file::startsWith);
+                && paths("ReadWritePaths").map(OwnFiles::realPath).noneMatch(file::startsWith);
     }
 
     private boolean isInOwnDirectory(Path file) {
@@ -137,7 +136,8 @@ final class Sandbox {
 
     private boolean isIn(Path file, String parent, String property) {
         return words(property)
-                .anyMatch(name -> file.startsWith(realPath(Path.of(parent).resolve(name))));
+                .anyMatch(name ->
+                        file.startsWith(OwnFiles.realPath(Path.of(parent).resolve(name))));
     }
 
     private Stream<Path> paths(String property) {
@@ -152,18 +152,8 @@ final class Sandbox {
     }
 
     private static boolean isBelow(Path file, String... directories) {
-        Path real = realPath(file);
+        Path real = OwnFiles.realPath(file);
         return Stream.of(directories).anyMatch(directory -> file.startsWith(directory) || real.startsWith(directory));
-    }
-
-    /** Resolves symlinks in the part of the path that exists. */
-    private static Path realPath(Path file) {
-        Path existing = OwnFiles.nearestExisting(file);
-        try {
-            return existing.toRealPath().resolve(existing.relativize(file));
-        } catch (IOException unreachable) {
-            return file;
-        }
     }
 
     /** Runs test(1) as the service's user, so that the result reflects ACLs, groups and parent directories. */

@@ -19,6 +19,7 @@ import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
+import io.weir.node.host.Obstacles;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
@@ -163,7 +164,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         }
         KeepalivedFile file = process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(defaultFile));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
-        findings.addAll(new FirewallChecks().adverts(file));
+        findings.addAll(Obstacles.ofThisHost().ofAdverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
         // Check the scripts and tools only if keepalived's process is visible. A container hides both the process and
         // the host's files.

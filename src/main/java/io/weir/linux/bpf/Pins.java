@@ -6,7 +6,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.files.OwnFiles;
-import java.io.IOException;
 import java.nio.file.Path;
 
 /** Pins maps, programs and links in a BPF file system, so that they outlive the process. */
@@ -31,13 +30,7 @@ public final class Pins {
 
     /** Returns a path with its symbolic links resolved (bpffs can contain them). The path need not exist. */
     public static Path canonical(Path path) {
-        Path absolute = path.toAbsolutePath().normalize();
-        Path existing = OwnFiles.nearestExisting(absolute);
-        try {
-            return existing.toRealPath().resolve(existing.relativize(absolute)).normalize();
-        } catch (IOException unreadable) {
-            return absolute;
-        }
+        return OwnFiles.realPath(path.toAbsolutePath().normalize()).normalize();
     }
 
     static void pin(int descriptor, Path path) {

@@ -305,6 +305,16 @@ public final class OwnFiles {
         return parent == null || Files.exists(path) ? path : nearestExisting(parent);
     }
 
+    /** Resolves symlinks in the part of the path that exists. Does not check who owns them. */
+    public static Path realPath(Path path) {
+        Path existing = nearestExisting(path);
+        try {
+            return existing.toRealPath().resolve(existing.relativize(path));
+        } catch (IOException unreadable) {
+            return path;
+        }
+    }
+
     public static void remove(Path path) throws IOException {
         Files.deleteIfExists(resolveParent(path));
     }

@@ -1,11 +1,17 @@
 package io.weir.node.host;
 
+import io.weir.config.setup.Network;
 import io.weir.config.setup.Network.Held;
+import io.weir.model.Cluster;
+import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Listen;
 import io.weir.model.Protocol;
+import io.weir.node.vip.KeepalivedFile;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -70,19 +76,49 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         return found.stream().limit(MAX_FINDINGS).map(Finding::problem).toList();
     }
 
-    public Optional<Finding> ofPeers(String from, Family family, int port) {
+    public List<Finding> ofPeers(Cluster cluster, Network network) {
+        return cluster.seeds().stream()
+                .flatMap(seed -> Stream.ofNullable(new InetSocketAddress(seed.host(), seed.port()).getAddress()))
+                .map(IpAddress::of)
+                .flatMap(peer -> network.interfaceTo(peer).stream()
+                        .flatMap(via -> ofPeers(via, peer.family(), cluster.bindPort()).stream()))
+                .toList();
+    }
+
+    Optional<Finding> ofPeers(String from, Family family, int port) {
         return droppedInput("connections from peers", FirewallPacket.input(family, "tcp", from, Optional.of(port)))
                 .map(Finding::problem);
     }
 
+    /** Checks that the firewall accepts VRRP adverts. Each instance uses IPv4 or IPv6, depending on its first VIP. */
+    public List<Finding> ofAdverts(KeepalivedFile file) {
+        List<Finding> findings = new ArrayList<>();
+        file.interfaces()
+                .forEach((instance, link) -> file.instances().entrySet().stream()
+                        .filter(vip -> vip.getValue().equals(instance))
+                        .findFirst()
+                        .flatMap(vip -> ofAdverts(link, vip.getKey().family()))
+                        .ifPresent(findings::add));
+        return findings;
+    }
+
     /** Reports a firewall that drops VRRP advertisements, which would make two nodes take the same VIPs. */
-    public Optional<Finding> ofAdverts(String from, Family family) {
+    Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput("VRRP adverts", FirewallPacket.input(family, "vrrp", from, Optional.empty()))
                 .map(Finding::problem);
     }
 
+    /**
+     * Checks that the firewall accepts BFD packets on the listening interfaces, where the routers are assumed to be.
+     */
+    public List<Finding> ofBfd(Desired desired) {
+        return HostListeners.interfaces(desired).stream()
+                .flatMap(name -> Stream.of(Family.values()).flatMap(family -> ofBfd(name, family).stream()))
+                .toList();
+    }
+
     /** Warns about a firewall that drops BFD. BGP itself needs no rule, because BIRD connects to the routers. */
-    public Optional<Finding> ofBfd(String from, Family family) {
+    Optional<Finding> ofBfd(String from, Family family) {
         FirewallPacket packet = FirewallPacket.input(family, "udp", from, Optional.of(BFD_PORT));
         return droppedInput("the routers' BFD packets", packet).map(Finding::warning);
     }
