@@ -21,14 +21,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A target of a proxy. The three endpoints differ only if the target has no configured port.
+ * A target of a proxy. The two endpoints differ only if the target has no configured port.
  *
  * @param configured the target as configured; this is its ID in the admin API
  * @param endpoint where {@code weir doctor} connects. The port defaults to the health check port, then to the listener
  *     port
- * @param forClients where clients are forwarded. The port defaults to the listener port
  */
-record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Proxy proxy) {
+record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
 
     /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
@@ -51,8 +50,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Endpoint forClients, Prox
         }
         HealthCheck check = target.healthCheck().orElse(proxy.healthDefaults(settings));
         int port = proxy.listen().port();
-        return Stream.of(
-                new Backend(endpoint, endpoint.orPort(check.port().orElse(port)), endpoint.orPort(port), proxy));
+        return Stream.of(new Backend(endpoint, endpoint.orPort(check.port().orElse(port)), proxy));
     }
 
     IpAddress address() {

@@ -49,7 +49,8 @@ final class SourceAddressChecks {
             if (!backend.endpoint().equals(endpoint)) {
                 continue;
             }
-            Endpoint target = backend.forClients();
+            Endpoint target =
+                    backend.configured().orPort(backend.proxy().listen().port());
             for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), target)) {
                 Optional<String> refusal = tested.add(List.of(source, target)) && receivesReplies(source)
                         ? refusal(source, target)
@@ -57,7 +58,7 @@ final class SourceAddressChecks {
                 // The connection from the NAT source address may fail because the backend is down. So report a problem
                 // only if a connection from this host's own address succeeds.
                 if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
-                    return Optional.of(problem(new Backend(backend.configured(), target, target, backend.proxy())
+                    return Optional.of(problem(new Backend(backend.configured(), target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
                             + refusal.get() + "): check that the backend's firewall allows " + source
                             + ", and that the network routes that address to this host"));

@@ -50,7 +50,6 @@ public final class BpfObject implements AutoCloseable {
         this.arena = arena;
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
-        log.set(JAVA_BYTE, 0, (byte) 0);
         MemorySegment options = Libbpf.options(OPTIONS_BYTES);
         options.set(ADDRESS, OBJECT_NAME, arena.allocateFrom(name));
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));

@@ -46,7 +46,6 @@ public final class HostWatch implements AutoCloseable {
     private final NetworkChanges addressChanges = new NetworkChanges(NetworkChanges.ADDRESSES);
     private final NetworkChanges routeChanges = new NetworkChanges(NetworkChanges.LINKS_AND_ROUTES);
     private final Scheduler scheduler = new Scheduler();
-    private volatile Set<Endpoint> initialTargets = Set.of();
     private volatile Set<Endpoint> reportedTargets = Set.of();
     private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
     private volatile boolean mustRetry;
@@ -64,7 +63,6 @@ public final class HostWatch implements AutoCloseable {
      * Starts watching the host. First reports the routes to the targets, so that the engine knows where replies arrive.
      */
     public HostWatch start(Set<Endpoint> targets) {
-        initialTargets = targets;
         try {
             report(targets);
         } catch (RuntimeException failed) {
@@ -157,7 +155,7 @@ public final class HostWatch implements AutoCloseable {
     private Set<Endpoint> targets() {
         Snapshot snapshot = engine.snapshot();
         return snapshot.settings().isEmpty()
-                ? initialTargets
+                ? reportedTargets
                 : Set.copyOf(snapshot.targets().values());
     }
 
