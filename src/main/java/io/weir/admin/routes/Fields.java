@@ -37,6 +37,11 @@ final class Fields {
         return unread.containsKey(name);
     }
 
+    /** A JSON null counts as missing. */
+    private boolean isMissing(String name) {
+        return !has(name) || unread.get(name) instanceof Optional<?>;
+    }
+
     boolean flag(String name) {
         if (take(name).orElse("") instanceof Boolean flag) {
             return flag;
@@ -55,7 +60,7 @@ final class Fields {
     }
 
     String requiredText(String name, String allowed) {
-        if (!has(name)) {
+        if (isMissing(name)) {
             errors.add(new Detail(name, "is missing; " + allowed));
         }
         return text(name, allowed).orElse("");
@@ -64,8 +69,7 @@ final class Fields {
     String oneOf(String name, List<String> words) {
         String allowed = "write one of " + String.join(", ", words);
         String word = requiredText(name, allowed);
-        if (!words.contains(word)
-                && errors.stream().noneMatch(detail -> detail.path().equals(name))) {
+        if (!word.isEmpty() && !words.contains(word)) { // requiredText has already reported an empty word
             errors.add(new Detail(name, allowed));
         }
         return words.contains(word) ? word : words.getFirst();
@@ -98,7 +102,7 @@ final class Fields {
     }
 
     int requiredWhole(String name, int min, int max) {
-        if (!has(name) || unread.get(name) instanceof Optional<?>) { // a JSON null counts as missing
+        if (isMissing(name)) {
             errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
         }
         return whole(name, min, max).map(Long::intValue).orElse(min);
