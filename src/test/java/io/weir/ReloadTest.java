@@ -106,6 +106,17 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
+    void a_reload_can_bind_the_metrics_to_an_overlapping_address_on_the_same_port() throws Exception {
+        int port = freePort();
+        for (String bind : List.of("127.0.0.1", "0.0.0.0", "127.0.0.1")) {
+            write(WEB, ":metrics {:enabled true :bind \"" + bind + "\" :port " + port + "}");
+            reload();
+            assertThat(opened.getLast().bind()).hasToString(bind);
+            assertThat(read("http://127.0.0.1:" + port + "/metrics")).contains("lb_up 1\n");
+        }
+    }
+
+    @Test
     void a_reload_discards_api_changes_but_keeps_drains_and_health_overrides() {
         ProxyTarget drained = new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080"));
         operations

@@ -76,10 +76,10 @@ public final class ManagementServers implements AutoCloseable {
     }
 
     private static boolean isSamePort(Metrics one, Metrics other) {
-        return one.enabled() && other.enabled() && one.bind().equals(other.bind()) && one.port() == other.port();
+        return one.enabled() && other.enabled() && one.port() == other.port();
     }
 
-    /** Closes the old server first, because two servers cannot share a port. */
+    /** Closes the old server first, because two servers cannot share a port if their addresses overlap. */
     private void reopen(Metrics wanted) {
         metrics.ifPresent(MetricsServer::close);
         try {
