@@ -11,42 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** A static file of the dashboard, which needs no API key. The page asks the operator for a key to call the API. */
-record DashboardFile(String path, String type, byte[] bytes, String tag) {
+record DashboardFile(String type, byte[] bytes, String tag) {
 
-    static final List<String> FILES = List.of(
-            "index.html",
-            "icon.svg",
-            "colours.css",
-            "page.css",
-            "parts.css",
-            "tables.css",
-            "api.js",
-            "aside.js",
-            "cluster.js",
-            "confirm.js",
-            "dom.js",
-            "events.js",
-            "failures.js",
-            "hellos.js",
-            "history.js",
-            "main.js",
-            "model.js",
-            "path.js",
-            "poll.js",
-            "pools.js",
-            "problems.js",
-            "reason-table.js",
-            "reasons.js",
-            "series.js",
-            "summary.js",
-            "table.js",
-            "targets.js",
-            "tiles.js",
-            "words.js");
+    /** A file name cannot contain a slash, so a request cannot reach resources outside the dashboard's directory. */
+    private static final Pattern PATH = Pattern.compile("/|/dashboard/[a-z-]+\\.(svg|css|js)");
 
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
@@ -59,17 +32,18 @@ record DashboardFile(String path, String type, byte[] bytes, String tag) {
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none';"
                     + " form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private static final Map<String, DashboardFile> BY_PATH = FILES.stream()
-            .map(DashboardFile::read)
-            .collect(Collectors.toUnmodifiableMap(DashboardFile::path, Function.identity()));
+    private static final Map<String, DashboardFile> BY_PATH = new ConcurrentHashMap<>();
 
-    private static DashboardFile read(String name) {
-        try (InputStream in = Objects.requireNonNull(
-                DashboardFile.class.getResourceAsStream("dashboard/" + name), "missing resource " + name)) {
+    private static @Nullable DashboardFile read(String path) {
+        String name = path.equals("/") ? "dashboard/index.html" : path.substring(1);
+        try (InputStream in = DashboardFile.class.getResourceAsStream(name)) {
+            if (in == null) {
+                return null;
+            }
             byte[] bytes = in.readAllBytes();
             String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
             String tag = '"' + HexFormat.of().formatHex(Hashes.sha256().digest(bytes), 0, 12) + '"';
-            return new DashboardFile(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag);
+            return new DashboardFile(type, bytes, tag);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
@@ -92,6 +66,8 @@ record DashboardFile(String path, String type, byte[] bytes, String tag) {
     }
 
     static Optional<DashboardFile> find(String path) {
-        return Optional.ofNullable(BY_PATH.get(path));
+        return PATH.matcher(path).matches()
+                ? Optional.ofNullable(BY_PATH.computeIfAbsent(path, DashboardFile::read))
+                : Optional.empty();
     }
 }

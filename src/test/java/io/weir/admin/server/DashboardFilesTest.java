@@ -9,6 +9,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -23,9 +24,10 @@ class DashboardFilesTest {
     void every_dashboard_file_is_served_with_an_etag_and_needs_no_api_key() throws IOException {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
                 Stream<Path> sources = Stream.concat(Files.list(SOURCES), Files.list(GENERATED))) {
-            assertThat(sources.map(file -> file.getFileName().toString()))
-                    .containsExactlyInAnyOrderElementsOf(DashboardFile.FILES);
-            for (String file : DashboardFile.FILES) {
+            List<String> files =
+                    sources.map(file -> file.getFileName().toString()).toList();
+            assertThat(files).contains("index.html", "reason-table.js");
+            for (String file : files) {
                 String path = file.equals("index.html") ? "/" : "/dashboard/" + file;
                 HttpResponse<String> got = rig.get(path);
                 assertThat(got.statusCode()).as(path).isEqualTo(200);
