@@ -143,14 +143,14 @@ public final class NodeClient {
     /** Runs a request on another thread. The result fails if the node is frozen. */
     private <T> CompletableFuture<T> start(boolean isChange, Callable<T> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        Thread.ofPlatform().daemon().start(() -> {
+        Thread sender = Thread.ofPlatform().daemon().start(() -> {
             try {
                 result.complete(request.call());
             } catch (Throwable failed) {
                 result.completeExceptionally(failed);
             }
         });
-        frozenNodes.watch(result, this::probeTimesOut, () -> frozen(isChange));
+        frozenNodes.watch(sender, this::probeTimesOut, () -> result.completeExceptionally(frozen(isChange)));
         return result;
     }
 
