@@ -1,5 +1,6 @@
 package io.weir.admin;
 
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.weir.model.IpAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -57,10 +58,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
     }
 
     public IllegalStateException startFailure(Exception failure) {
-        Throwable cause = failure;
-        while (cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = ClassUtil.getRootCause(failure);
         return new IllegalStateException(
                 name + " cannot listen on " + bind.beforePort() + ":" + port + ": " + cause.getMessage()
                         + "; set another :port or :bind under " + configKey,

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.eclipse.jetty.http.HttpMethod;
 
 /**
  * One operation of the API. Both the server and the OpenAPI document are generated from it.
@@ -20,7 +21,7 @@ import java.util.function.Function;
  * @param handler returns an object to send as JSON, or a {@link Stream}
  */
 public record Route(
-        Method method,
+        HttpMethod method,
         String path,
         String summary,
         Access access,
@@ -29,13 +30,6 @@ public record Route(
         int status,
         Shape response,
         Function<Request, ?> handler) {
-
-    public enum Method {
-        GET,
-        POST,
-        PUT,
-        DELETE
-    }
 
     /** The access level that a route requires. Each level includes the earlier ones. */
     public enum Access {
@@ -67,24 +61,24 @@ public record Route(
                     "the route's server name, in any spelling that the configuration accepts"));
 
     public static Route get(String path, String summary) {
-        return of(Method.GET, path, summary);
+        return of(HttpMethod.GET, path, summary);
     }
 
     static Route post(String path, String summary) {
-        return of(Method.POST, path, summary);
+        return of(HttpMethod.POST, path, summary);
     }
 
     static Route put(String path, String summary) {
-        return of(Method.PUT, path, summary);
+        return of(HttpMethod.PUT, path, summary);
     }
 
     static Route delete(String path, String summary) {
-        return of(Method.DELETE, path, summary);
+        return of(HttpMethod.DELETE, path, summary);
     }
 
-    private static Route of(Method method, String path, String summary) {
+    private static Route of(HttpMethod method, String path, String summary) {
         String fullPath = path.startsWith("/") ? path : API + path;
-        Access access = method == Method.GET ? Access.READ : Access.WRITE;
+        Access access = method == HttpMethod.GET ? Access.READ : Access.WRITE;
         Route route = new Route(method, fullPath, summary, access, List.of(), Optional.empty(), 200, DONE, _ -> "");
         for (Map.Entry<String, String> common : COMMON_PARAMETERS) {
             if (path.contains(common.getKey())) {

@@ -1,7 +1,6 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
-import io.weir.admin.routes.Route.Method;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -44,7 +43,7 @@ public record RouteTable(List<Route> routes) {
     public Set<String> methods(String path) {
         Set<String> methods =
                 at(path).map(route -> route.method().name()).collect(Collectors.toCollection(TreeSet::new));
-        if (methods.contains(Method.GET.name())) {
+        if (methods.contains("GET")) {
             methods.add("HEAD");
         }
         if (!methods.isEmpty()) {

@@ -2,6 +2,7 @@ package io.weir.cli.client;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.weir.admin.HttpError;
 import io.weir.admin.HttpError.ErrorView;
 import io.weir.cli.CommandFailure;
@@ -212,7 +213,8 @@ public record NodeAddress(
                 "connection refused; is a node running there with :admin-api {:enabled true}? --url or -c select another node";
             case SSLException _
             when failed.getCause() instanceof CertificateException refused ->
-                "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
+                "its certificate is not trusted ("
+                        + ClassUtil.getRootCause(refused).getMessage() + "); "
                         + (isForAnotherName(refused)
                                 ? "it must have " + url.getHost() + " as a subjectAltName"
                                 : "pass its CA certificate with --ca-file");
@@ -220,10 +222,6 @@ public record NodeAddress(
                 "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
             default -> failed.getMessage() + "; check that this is an admin API, and use https:// if it has :tls";
         };
-    }
-
-    private static Throwable innermost(Throwable failed) {
-        return failed.getCause() == null ? failed : innermost(failed.getCause());
     }
 
     /** The JDK reports a wrong host name with a plain CertificateException that has no cause. */
