@@ -43,7 +43,7 @@ record FakeStats(
 
     @Override
     public Map<ProxyTarget, DataPathCounts.Traffic> trafficByProxy() {
-        return NodeStats.trafficByProxy(operations::status, counted);
+        return counters().trafficByProxy();
     }
 
     @Override
@@ -53,7 +53,7 @@ record FakeStats(
 
     @Override
     public Map<String, Map<HelloOutcome, Long>> hellos() {
-        return NodeStats.hellos(operations.status(), counted);
+        return counters().hellos();
     }
 
     @Override
@@ -74,5 +74,10 @@ record FakeStats(
     @Override
     public long lostEvents() {
         return counted.eventsLost();
+    }
+
+    @SuppressWarnings("NullAway") // reading counters needs neither flow events nor the flow table
+    private Stats counters() {
+        return new NodeStats(operations, null, null, counted);
     }
 }

@@ -145,34 +145,30 @@ public record Request(Context context, Route route, Access rights, RequestMemory
         }
     }
 
-    private byte[] read(int maxBytes) {
-        try (InputStream in = context.bodyInputStream()) {
-            return readAll(in, maxBytes);
-        } catch (IOException gone) {
-            throw new HttpError(400, "body-cut-off", "the body is incomplete");
-        }
-    }
-
     /** Reads the request body with an overall deadline, because a very slow sender never triggers the idle timeout. */
-    private byte[] readAll(InputStream in, int maxBytes) throws IOException {
+    private byte[] read(int maxBytes) {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         byte[] part = new byte[8192];
-        for (int read = in.read(part); read >= 0; read = in.read(part)) {
-            if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
-                long waitingSince = System.nanoTime();
-                long length = context.req().getContentLengthLong();
-                reserve.forBody(length < 0 ? maxBytes : Math.min(length, maxBytes));
-                start += System.nanoTime() - waitingSince;
+        try (InputStream in = context.bodyInputStream()) {
+            for (int read = in.read(part); read >= 0; read = in.read(part)) {
+                if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
+                    long waitingSince = System.nanoTime();
+                    long length = context.req().getContentLengthLong();
+                    reserve.forBody(length < 0 ? maxBytes : Math.min(length, maxBytes));
+                    start += System.nanoTime() - waitingSince;
+                }
+                body.write(part, 0, read);
+                if (body.size() > maxBytes) {
+                    throw new HttpError(413, "body-too-large", "the body must have at most " + maxBytes + " bytes");
+                }
+                if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                    throw new HttpError(
+                            408, "body-too-slow", "the body must arrive within " + TIMEOUT.toSeconds() + " seconds");
+                }
             }
-            body.write(part, 0, read);
-            if (body.size() > maxBytes) {
-                throw new HttpError(413, "body-too-large", "the body must have at most " + maxBytes + " bytes");
-            }
-            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new HttpError(
-                        408, "body-too-slow", "the body must arrive within " + TIMEOUT.toSeconds() + " seconds");
-            }
+        } catch (IOException gone) {
+            throw new HttpError(400, "body-cut-off", "the body is incomplete");
         }
         return body.toByteArray();
     }

@@ -26,7 +26,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 public record NodeStats(Operations operations, FlowStatistics statistics, Connections table, DataPathCounts counts)
         implements Stats {
@@ -55,13 +54,9 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
 
     @Override
     public Map<ProxyTarget, Traffic> trafficByProxy() {
-        return trafficByProxy(operations::status, counts);
-    }
-
-    public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
-        Snapshot snapshot = snapshots.get();
+        Snapshot snapshot = operations.status();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
-        Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
+        Map<Integer, Endpoint> targets = snapshot.targetsStillIn(operations.status());
         Map<ProxyTarget, Traffic> named = new HashMap<>();
         counted.forEach((place, traffic) -> {
             String proxy = snapshot.proxyNames().get(place.proxy());
@@ -80,10 +75,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
 
     @Override
     public Map<String, Map<HelloOutcome, Long>> hellos() {
-        return hellos(operations.status(), counts);
-    }
-
-    public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
+        Snapshot snapshot = operations.status();
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {

@@ -62,7 +62,7 @@ public final class ManagementServers implements AutoCloseable {
         if (wanted.equals(before)) {
             return new PreparedChange(() -> {}, () -> {});
         }
-        if (isSamePort(wanted, before)) {
+        if (wanted.enabled() && before.enabled() && wanted.port() == before.port()) {
             reopen(wanted);
             return new PreparedChange(() -> {}, () -> reopen(before));
         }
@@ -73,10 +73,6 @@ public final class ManagementServers implements AutoCloseable {
             metricsSettings = wanted;
         };
         return new PreparedChange(commit, () -> opened.ifPresent(MetricsServer::close));
-    }
-
-    private static boolean isSamePort(Metrics one, Metrics other) {
-        return one.enabled() && other.enabled() && one.port() == other.port();
     }
 
     /** Closes the old server first, because two servers cannot share a port if their addresses overlap. */
