@@ -91,6 +91,7 @@ public final class HealthProber implements AutoCloseable {
         private Status reported = Status.UNKNOWN;
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
+        private boolean isRunning;
 
         /** Whether the target's status was reset during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
@@ -180,7 +181,7 @@ public final class HealthProber implements AutoCloseable {
         if (entry.probe.check().type() == Type.NONE) {
             return Optional.of(checker.apply(entry.probe));
         }
-        runner.beginNow(target);
+        begin(target);
         return Optional.of(entry.running.minimalCompletionStage());
     }
 
@@ -191,7 +192,7 @@ public final class HealthProber implements AutoCloseable {
             entry.reported = Status.UNKNOWN;
             entry.isOutdated = true;
             reportChange(target, entry);
-            runner.beginNow(target);
+            begin(target);
         });
     }
 
@@ -199,10 +200,9 @@ public final class HealthProber implements AutoCloseable {
     public synchronized void checkUnreachableTargets() {
         watched.forEach((target, entry) -> {
             if (entry.last.orElse(null) instanceof CheckResult.Failed failed
-                    && failed.error().isLocalFault()
-                    && entry.probe.check().type() != Type.NONE) {
+                    && failed.error().isLocalFault()) {
                 entry.hasRouteChanged = true;
-                runner.beginNow(target);
+                begin(target);
             }
         });
     }
@@ -228,12 +228,13 @@ public final class HealthProber implements AutoCloseable {
     }
 
     private void begin(ProxyTarget target) {
-        Optional.ofNullable(watched.get(target)).ifPresent(entry -> {
-            CompletableFuture<CheckResult> answer = new CompletableFuture<>();
-            entry.running = answer;
-            waiting.add(() -> check(target, entry, answer));
+        WatchedTarget entry = watched.get(target);
+        if (entry != null && !entry.isRunning && entry.probe.check().type() != Type.NONE && !runner.isClosed()) {
+            entry.isRunning = true;
+            entry.running = new CompletableFuture<>();
+            waiting.add(() -> check(target, entry, entry.running));
             startWaiting();
-        });
+        }
     }
 
     private void startWaiting() {
@@ -250,6 +251,7 @@ public final class HealthProber implements AutoCloseable {
         checker.apply(probe).thenAccept(result -> {
             synchronized (this) {
                 running--;
+                entry.isRunning = false;
                 ended(target, entry, probe, result);
                 startWaiting();
             }
@@ -261,13 +263,12 @@ public final class HealthProber implements AutoCloseable {
         if (watched.get(target) != entry || runner.isClosed()) {
             return;
         }
-        runner.done(target);
         boolean isOutdated = result instanceof CheckResult.Passed ? entry.isOutdated : entry.hasRouteChanged;
         if (isOutdated || !entry.probe.equals(probe)) {
-            runner.beginNow(target);
+            begin(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
             entry.last = Optional.of(result); // so that the check is repeated only once
-            runner.beginNow(target);
+            begin(target);
         } else {
             entry.last = Optional.of(result);
             record(entry, result);

@@ -78,6 +78,7 @@ public final class NameWatch implements AutoCloseable {
         private NamedAddresses v6;
         private final CompletableFuture<NameStatus> first = new CompletableFuture<>();
         private CompletableFuture<NameStatus> running = first;
+        private boolean isRunning;
 
         WatchedName(String host, List<IpAddress> cached) {
             this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty());
@@ -117,7 +118,7 @@ public final class NameWatch implements AutoCloseable {
                 WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
                 watched.put(host, entry);
                 heapUsed += heapUse(entry.status);
-                runner.beginNow(host);
+                begin(host);
             }
         });
     }
@@ -154,7 +155,7 @@ public final class NameWatch implements AutoCloseable {
         if (entry == null || runner.isClosed()) {
             return Optional.empty();
         }
-        runner.beginNow(host);
+        begin(host);
         return Optional.of(entry.running.minimalCompletionStage());
     }
 
@@ -170,7 +171,8 @@ public final class NameWatch implements AutoCloseable {
 
     private void begin(String host) {
         WatchedName entry = watched.get(host);
-        if (entry != null) {
+        if (entry != null && !entry.isRunning && !runner.isClosed()) {
+            entry.isRunning = true;
             CompletableFuture<NameStatus> ended = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
             entry.running = ended;
             resolver.resolve(host).thenAccept(answer -> ended.complete(answered(host, entry, answer)));
@@ -180,11 +182,11 @@ public final class NameWatch implements AutoCloseable {
     private synchronized NameStatus answered(String host, WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         entry.status = after(entry, answer);
+        entry.isRunning = false;
         if (runner.isClosed() || watched.get(host) != entry) {
             return entry.status;
         }
         heapUsed += heapUse(entry.status) - heapUse(before);
-        runner.done(host);
         try {
             sink.accept(entry.status);
         } catch (RuntimeException failed) {

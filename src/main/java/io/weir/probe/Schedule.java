@@ -5,14 +5,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
  * Computes when periodic tasks are due. New tasks run immediately, in the order given, so that a new target or host
- * name gets a result soon. Later runs are due at fixed intervals, plus optional jitter, so slow runs cause no drift. A
- * running task is never due, and missed runs are skipped.
+ * name gets a result soon. Later runs are due at fixed intervals, plus optional jitter, so slow runs cause no drift.
+ * Missed runs are skipped.
  *
  * <p>Each task has its own offset within the interval, called its phase. The first phase is random and the others are
  * spread evenly, so that tasks and cluster nodes do not all run at once.
@@ -27,7 +28,7 @@ final class Schedule<K> {
     /** Successive tasks are staggered by this fraction of their interval. The golden ratio spreads them evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
-    private final Map<K, Entry<K>> entries = new HashMap<>();
+    private Map<K, Duration> intervals = Map.of();
     private final PriorityQueue<Entry<K>> queue = new PriorityQueue<>((a, b) -> Long.compare(a.due, b.due));
     private final RandomGenerator random;
     private final double jitter;
@@ -46,7 +47,6 @@ final class Schedule<K> {
         private final long interval;
         private long due;
         private long dueWithoutJitter;
-        private boolean running;
 
         Entry(K key, long interval) {
             this.key = key;
@@ -56,40 +56,30 @@ final class Schedule<K> {
 
     /** Sets the tasks and their intervals. A task whose interval is unchanged keeps its schedule. */
     void setTasks(Map<K, Duration> wanted, long now) {
-        entries.keySet().retainAll(wanted.keySet());
-        queue.removeIf(entry -> !wanted.containsKey(entry.key));
+        queue.removeIf(entry -> !Objects.equals(intervals.get(entry.key), wanted.get(entry.key)));
         wanted.forEach((key, interval) -> {
-            Entry<K> known = entries.get(key);
-            if (known == null) {
+            if (!interval.equals(intervals.get(key))) {
                 add(key, interval.toNanos(), now);
-            } else if (known.interval != interval.toNanos()) {
-                queue.remove(known);
-                Entry<K> changed = add(key, interval.toNanos(), now);
-                changed.running = known.running;
             }
         });
+        intervals = new HashMap<>(wanted);
     }
 
-    private Entry<K> add(K key, long interval, long now) {
+    private void add(K key, long interval, long now) {
         phase = (phase + GOLDEN_RATIO) % 1;
         Entry<K> entry = new Entry<>(key, interval);
         entry.dueWithoutJitter = now + (long) (phase * interval);
         entry.due = Math.max(now, nextFirstRun);
         nextFirstRun = entry.due + MIN_SPACING.toNanos();
-        entries.put(key, entry);
         queue.add(entry);
-        return entry;
     }
 
-    /** The tasks that are due. Each counts as running until {@link #done} is called. */
+    /** Returns the tasks that are due, and schedules their next runs. */
     List<K> due(long now) {
         List<K> due = new ArrayList<>();
         while (!queue.isEmpty() && queue.peek().due <= now) {
             Entry<K> entry = queue.remove();
-            if (!entry.running) {
-                entry.running = true;
-                due.add(entry.key);
-            }
+            due.add(entry.key);
             advance(entry, now);
             queue.add(entry);
         }
@@ -102,23 +92,6 @@ final class Schedule<K> {
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.dueWithoutJitter, entry.interval) + 1);
         entry.dueWithoutJitter += missed * entry.interval;
         entry.due = entry.dueWithoutJitter + (long) (maxJitter * (2 * random.nextDouble() - 1));
-    }
-
-    /** Marks a task as running outside its schedule. Returns false if the task is already running or unknown. */
-    boolean begin(K key) {
-        Entry<K> entry = entries.get(key);
-        if (entry == null || entry.running) {
-            return false;
-        }
-        entry.running = true;
-        return true;
-    }
-
-    void done(K key) {
-        Entry<K> entry = entries.get(key);
-        if (entry != null) {
-            entry.running = false;
-        }
     }
 
     OptionalLong next() {

@@ -22,7 +22,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
 
     /**
      * @param clock the time in nanoseconds
-     * @param begin starts a task under the lock, without blocking. The task must call {@link #done} when it ends
+     * @param begin starts a task under the lock, without blocking. It must skip a task that is still running
      */
     ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
         this.owner = owner;
@@ -38,16 +38,6 @@ final class ScheduleRunner<K> implements AutoCloseable {
     void setTasks(Map<K, Duration> wanted) {
         schedule.setTasks(wanted, clock.getAsLong());
         owner.notifyAll();
-    }
-
-    void beginNow(K key) {
-        if (!closed && schedule.begin(key)) {
-            begin.accept(key);
-        }
-    }
-
-    void done(K key) {
-        schedule.done(key);
     }
 
     boolean isClosed() {

@@ -24,13 +24,12 @@ class ScheduleTest {
 
     private record Turn(String key, long at) {}
 
-    /** Advances the clock in steps of one millisecond, and returns the tasks that ran. Each task finishes instantly. */
+    /** Advances the clock in steps of one millisecond, and returns the tasks that ran. */
     private List<Turn> pass(long from, long to) {
         List<Turn> turns = new ArrayList<>();
         for (long at = from; at < to; at++) {
             for (String key : schedule.due(at * MILLI)) {
                 turns.add(new Turn(key, at));
-                schedule.done(key);
             }
         }
         return turns;
@@ -70,7 +69,6 @@ class ScheduleTest {
         for (long now = 0; now < 100_000; now += 7) { // poll every 7 ms, so tasks start late
             if (!schedule.due(now * MILLI).isEmpty()) {
                 at.add(now);
-                schedule.done("a");
             }
         }
         assertThat(at).hasSizeBetween(100, 101);
@@ -78,16 +76,6 @@ class ScheduleTest {
         for (int i = 1; i < at.size(); i++) {
             assertThat(at.get(i) - first - (i - 1) * 1000L).isBetween(-7L, 7L);
         }
-    }
-
-    @Test
-    void a_periodic_task_is_not_started_again_while_it_is_still_running() {
-        schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
-        assertThat(schedule.due(1000 * MILLI)).containsExactly("a");
-        assertThat(schedule.due(2000 * MILLI)).isEmpty();
-        assertThat(schedule.begin("a")).isFalse();
-        schedule.done("a");
-        assertThat(schedule.due(3000 * MILLI)).containsExactly("a");
     }
 
     @Test
@@ -118,12 +106,10 @@ class ScheduleTest {
     }
 
     @Test
-    void a_new_interval_applies_at_once_but_does_not_restart_a_running_task() {
+    void a_new_interval_applies_at_once() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(60_000)), 0);
-        assertThat(schedule.begin("a")).isTrue();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
-        assertThat(pass(0, 5000)).isEmpty();
-        schedule.done("a");
+        assertThat(pass(0, 5000)).hasSizeBetween(5, 6);
         assertThat(pass(5000, 10_000)).hasSize(5);
     }
 
@@ -144,7 +130,6 @@ class ScheduleTest {
         for (long now = 0; now < 200_000; now++) {
             if (!jittered.due(now * MILLI).isEmpty()) {
                 at.add(now);
-                jittered.done("a");
             }
         }
         assertThat(at).hasSizeBetween(199, 201);

@@ -1,0 +1,132 @@
+package io.weir.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Endpoint;
+import io.weir.model.HealthCheck;
+import io.weir.model.HealthCheck.Type;
+import io.weir.model.ProxyTarget;
+import io.weir.policy.HealthTrack;
+import io.weir.policy.HealthTrack.Status;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests that a health check or DNS lookup does not start while the previous one is still running. */
+class OverlappingRunsTest implements HealthProber.Sink {
+
+    private static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final CheckResult TIMEOUT = new CheckResult.Failed(CheckError.TIMEOUT, SECOND, "no answer");
+
+    private long now;
+    private final List<CompletableFuture<CheckResult>> checks = new ArrayList<>();
+    private final List<CheckResult> counted = new ArrayList<>();
+    private final HealthProber prober = new HealthProber(this, _ -> start(checks), () -> now, new Random(1));
+
+    @Override
+    public void result(ProxyTarget target, CheckResult result) {
+        counted.add(result);
+    }
+
+    @Override
+    public void changed(ProxyTarget target, HealthTrack track) {}
+
+    private static <T> CompletableFuture<T> start(List<CompletableFuture<T>> runs) {
+        runs.add(new CompletableFuture<>());
+        return runs.getLast();
+    }
+
+    private void passSecond(ScheduleRunner<?> runner) {
+        now += SECOND.toNanos();
+        runner.runOnce();
+    }
+
+    private void watch(Type type, Duration interval) {
+        HealthCheck check = new HealthCheck(
+                type, "/", interval, SECOND, 2, 2, List.of(200), Optional.empty(), Optional.empty(), false);
+        prober.setTargets(Map.of(TARGET, new Probe(TARGET.endpoint(), check)), Set.of(), _ -> Status.HEALTHY);
+        passSecond(prober.runner);
+    }
+
+    private void assertSecondCheckWaitsForFirst() {
+        assertThat(checks).hasSize(1);
+        checks.getFirst().complete(TIMEOUT);
+        passSecond(prober.runner);
+        assertThat(checks).hasSize(2);
+    }
+
+    @Test
+    void a_remembered_target_that_returns_during_its_check_fails_only_once() {
+        watch(Type.TCP, SECOND);
+        prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
+        watch(Type.TCP, SECOND);
+        checks.forEach(check -> check.complete(TIMEOUT));
+
+        assertThat(counted).hasSize(1);
+        assertThat(prober.standings().get(TARGET).track().status()).isEqualTo(Status.HEALTHY);
+        passSecond(prober.runner);
+        assertThat(checks).hasSize(2);
+    }
+
+    @Test
+    void a_remembered_target_that_returns_after_its_check_is_checked_again() {
+        watch(Type.TCP, SECOND);
+        prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
+        checks.getFirst().complete(TIMEOUT);
+        watch(Type.TCP, SECOND);
+
+        assertThat(counted).isEmpty();
+        assertThat(checks).hasSize(2);
+    }
+
+    @Test
+    void turning_a_running_check_off_and_on_does_not_restart_it() {
+        watch(Type.TCP, SECOND);
+        watch(Type.NONE, SECOND);
+        watch(Type.TCP, SECOND);
+
+        assertSecondCheckWaitsForFirst();
+    }
+
+    @Test
+    void a_new_interval_does_not_restart_a_running_check() {
+        watch(Type.TCP, Duration.ofMinutes(1));
+        watch(Type.TCP, SECOND);
+
+        assertSecondCheckWaitsForFirst();
+    }
+
+    @Test
+    void a_running_check_is_not_started_again_when_due_or_requested() {
+        watch(Type.TCP, SECOND);
+        passSecond(prober.runner);
+        prober.checkNow(TARGET);
+
+        assertSecondCheckWaitsForFirst();
+    }
+
+    @Test
+    void a_running_lookup_is_not_started_again_when_due_or_requested() {
+        List<CompletableFuture<NameResolver.Answer>> lookups = new ArrayList<>();
+        NameWatch names = new NameWatch(
+                _ -> {}, _ -> start(lookups), Optional.empty(), () -> now, InstantSource.system(), new Random(1));
+        names.setNames(Map.of("web", Duration.ofMinutes(1)));
+        names.setNames(Map.of("web", Duration.ofMillis(500)));
+        passSecond(names.runner);
+        names.resolveNow("web");
+        assertThat(lookups).hasSize(1);
+
+        NameResolver.Result nothing = NameResolver.Result.nothing("no such name");
+        lookups.getFirst().complete(new NameResolver.Answer(nothing, nothing));
+        passSecond(names.runner);
+        assertThat(lookups).hasSize(2);
+    }
+}
