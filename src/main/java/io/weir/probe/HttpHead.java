@@ -1,13 +1,11 @@
 package io.weir.probe;
 
 import io.weir.probe.SendExpect.UnexpectedException;
-import java.io.ByteArrayInputStream;
+import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.SequenceInputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,15 +19,13 @@ final class HttpHead {
     private static final Pattern CHUNKED = Pattern.compile("(?im)^transfer-encoding:.*chunked");
 
     private final InputStream in;
-    private final byte[] bytes = new byte[MAX_BYTES];
     private int length;
     private int status;
 
-    private int position;
     private boolean isChunked;
 
     private HttpHead(InputStream in) {
-        this.in = in;
+        this.in = new BufferedInputStream(in, MAX_BYTES);
     }
 
     /**
@@ -57,8 +53,7 @@ final class HttpHead {
     }
 
     InputStream body() {
-        InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, position, length - position), in);
-        return isChunked ? new Chunks(body) : body;
+        return isChunked ? new Chunks(in) : in;
     }
 
     /** Decodes chunked transfer encoding (RFC 9112, section 7.1). */
@@ -98,24 +93,18 @@ final class HttpHead {
     }
 
     private String readLine() throws IOException {
-        int start = position;
-        do {
-            while (position == length) {
-                fill();
+        StringBuilder line = new StringBuilder();
+        while (length++ < MAX_BYTES) {
+            int next = in.read();
+            if (next < 0) {
+                throw new EOFException("the answer ended early");
             }
-        } while (bytes[position++] != '\n');
-        String line = new String(bytes, start, position - 1 - start, StandardCharsets.ISO_8859_1);
-        return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
-    }
-
-    private void fill() throws IOException {
-        if (length == MAX_BYTES) {
-            throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
+            if (next == '\n') {
+                String text = line.toString();
+                return text.endsWith("\r") ? text.substring(0, text.length() - 1) : text;
+            }
+            line.append((char) next);
         }
-        int read = in.read(bytes, length, MAX_BYTES - length);
-        if (read < 0) {
-            throw new EOFException("the answer ended early");
-        }
-        length += read;
+        throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
     }
 }
