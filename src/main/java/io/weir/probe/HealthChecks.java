@@ -34,7 +34,7 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     public HealthChecks(DsrCheckRouter dsrRouter, Supplier<Map<String, List<String>>> commands) {
-        this(Tls.ofThisHost(), dsrRouter, commands);
+        this(new Tls(Optional.empty()), dsrRouter, commands);
     }
 
     HealthChecks(Tls tls, DsrCheckRouter dsrRouter, Supplier<Map<String, List<String>>> commands) {

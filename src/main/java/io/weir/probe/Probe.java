@@ -13,7 +13,6 @@ import io.weir.model.TargetSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -26,7 +25,7 @@ import java.util.regex.Pattern;
 public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     /** Splits a Host header into the host and an optional port. An IPv6 address is in brackets. */
-    private static final Pattern HOST = Pattern.compile("\\[?(.*?)]?(:[0-9]+)?");
+    private static final Pattern HOST = Pattern.compile("^\\[?(.*?)]?(:[0-9]+)?$");
 
     public Probe(Endpoint target, HealthCheck check) {
         this(target, Optional.empty(), check);
@@ -117,13 +116,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     /** Returns the name or address, without a port, that the server's TLS certificate must match. */
     String tlsPeer() {
         return check.host()
-                .map(Probe::withoutPort)
+                .map(host -> HOST.matcher(host).replaceFirst("$1"))
                 .or(() -> name)
                 .orElseGet(() -> target.address().toString());
-    }
-
-    private static String withoutPort(String host) {
-        Matcher parts = HOST.matcher(host);
-        return parts.matches() ? parts.group(1) : host;
     }
 }

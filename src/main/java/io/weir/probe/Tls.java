@@ -5,7 +5,7 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.Optional;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLContext;
@@ -19,37 +19,28 @@ import org.jspecify.annotations.Nullable;
 /** TLS for health checks. If {@code :verify-tls} is set, certificates are verified against the JDK's trust store. */
 final class Tls {
 
-    private final Supplier<SSLContext> verifying;
+    private final Optional<SSLContext> verifying;
     private @Nullable SSLContext trusting;
 
-    Tls(Supplier<SSLContext> verifying) {
+    /** @param verifying a context with the certificates to trust; empty for the JDK's trust store */
+    Tls(Optional<SSLContext> verifying) {
         this.verifying = verifying;
     }
 
     /** Loads the trust store lazily, because that takes 100 ms and most nodes have no TLS check. */
-    static Tls ofThisHost() {
-        return new Tls(() -> {
-            try {
-                return SSLContext.getDefault();
-            } catch (GeneralSecurityException broken) {
-                throw new IllegalStateException("the JDK's trusted certificates cannot be read", broken);
-            }
-        });
-    }
-
     synchronized SSLContext context(boolean verify) {
-        if (verify) {
-            return verifying.get();
-        }
-        if (trusting == null) {
-            try {
+        try {
+            if (verify) {
+                return verifying.isPresent() ? verifying.get() : SSLContext.getDefault();
+            }
+            if (trusting == null) {
                 trusting = SSLContext.getInstance("TLS");
                 trusting.init(null, new TrustManager[] {new AcceptAll()}, null);
-            } catch (GeneralSecurityException impossible) {
-                throw new IllegalStateException(impossible);
             }
+            return trusting;
+        } catch (GeneralSecurityException broken) {
+            throw new IllegalStateException("the JDK's trusted certificates cannot be read", broken);
         }
-        return trusting;
     }
 
     /** Performs the TLS handshake. A verified certificate must match the check's host name or address. */

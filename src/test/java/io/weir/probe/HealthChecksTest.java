@@ -276,7 +276,8 @@ class HealthChecksTest {
     private static Optional<CheckError> httpsError(SSLContext server, SSLContext trusted, String host, boolean verify) {
         Optional<String> name = Optional.of(host).filter(given -> !given.isEmpty());
         try (FakeServer running = FakeServer.tls(server, answering(status(200)));
-                HealthChecks verifying = new HealthChecks(new Tls(() -> trusted), DsrCheckRouter.NONE, Map::of)) {
+                HealthChecks verifying =
+                        new HealthChecks(new Tls(Optional.of(trusted)), DsrCheckRouter.NONE, Map::of)) {
             HealthCheck check = check(Type.HTTPS, "/", name, Optional.empty(), verify, AMPLE);
             return verifying.run(new Probe(running.endpoint(), check)) instanceof CheckResult.Failed failed
                     ? Optional.of(failed.error())

@@ -1,7 +1,6 @@
 package io.weir.engine.plan;
 
 import io.weir.model.Settings;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -14,7 +13,7 @@ public final class ReuseDelay {
     /** How long a freed group id or Maglev table stays unused. Packets in flight may still need it for a moment. */
     static final long IN_FLIGHT_MS = 2_000;
 
-    private static final Duration TARGET = Duration.ofSeconds(60);
+    private static final long TARGET_MS = 60_000;
 
     private ReuseDelay() {}
 
@@ -23,9 +22,7 @@ public final class ReuseDelay {
      * half-open flows expire first.
      */
     static long targetMs(Settings settings) {
-        Duration syn = settings.timeouts().syn();
-        Duration halfOpen = syn.plus(syn); // multipliedBy() would load BigDecimal, adding 20 ms to startup
-        return (halfOpen.compareTo(TARGET) > 0 ? halfOpen : TARGET).toMillis();
+        return Math.max(TARGET_MS, 2 * settings.timeouts().syn().toMillis());
     }
 
     static boolean isOver(long since, long delayMs, long now) {
