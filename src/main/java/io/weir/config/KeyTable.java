@@ -69,11 +69,12 @@ public final class KeyTable {
     }
 
     private static <T> String missing(Key<?, T> key) {
-        String otherwise = key.isRequired() ? "required" : key.otherwise();
-        boolean hasTable = key.kind() instanceof Structure;
-        String text = key.fallback()
-                .map(value -> hasTable ? "see its table" : code(key.kind().write(value)))
-                .orElse(otherwise);
+        String fallback = key.fallback()
+                .map(value -> key.kind() instanceof Structure
+                        ? "see its table"
+                        : code(key.kind().write(value)))
+                .orElse("required");
+        String text = key.otherwise().isEmpty() ? fallback : key.otherwise();
         Map<String, Object> schema = key.kind().schema();
         String range = schema.get("enum") instanceof List<?> words ? alternatives(text, words) : range(schema);
         return range.isEmpty() ? text : text + "; " + range;

@@ -2,7 +2,6 @@
 package io.weir.config.keys;
 
 import io.weir.config.schema.Keys;
-import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -47,17 +46,11 @@ final class OptionKeys {
 
         <T> T optional(Kind<T> kind, ProxyOption<T> option) {
             T fallback = option.defaultValue();
-            if (keys.skipIfMissing(name)) {
-                return fallback;
-            }
-            String otherwise = switch (kind.write(fallback)) {
-                case Keyword word -> "`:" + word.name() + "`";
-                case Boolean flag -> "`" + flag + "`";
-                case Object other -> other.toString();
-            };
-            return set(
-                    option,
-                    keys.key(name, meaning).omitDefault(kind, fallback, otherwise, proxy -> proxy.option(option)));
+            return keys.skipIfMissing(name)
+                    ? fallback
+                    : set(
+                            option,
+                            keys.key(name, meaning).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
         }
 
         /** Reads an option without a default. {@code otherwise} tells the manual's reader what applies without it. */

@@ -205,16 +205,18 @@ public final class Keys<R> {
             return read(name, kind);
         }
 
-        /** Reads a key with a default. The configuration writer omits the key if its value is the default. */
+        /**
+         * Reads a key with a default. The configuration writer omits the key if its value is the default.
+         *
+         * @param otherwise the manual's description of the default; empty to show the value itself
+         */
         public <T> T omitDefault(Kind<T> kind, T fallback, String otherwise, Function<R, T> value) {
             if (declared != null) {
-                declare(kind, Optional.empty(), otherwise, value.andThen(found -> unlessEqual(found, fallback)));
+                Function<T, Optional<T>> unlessDefault =
+                        found -> fallback.equals(found) ? Optional.empty() : Optional.of(found);
+                declare(kind, Optional.of(fallback), otherwise, value.andThen(unlessDefault));
             }
             return read(name, kind).orElse(fallback);
-        }
-
-        private static <T> Optional<T> unlessEqual(T value, T fallback) {
-            return fallback.equals(value) ? Optional.empty() : Optional.of(value);
         }
 
         public boolean flag(Function<R, Boolean> value) {
