@@ -298,27 +298,15 @@ public interface Kind<T> extends Reader<T> {
 
     /** Accepts a vector with at least one item and no duplicates. */
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
-        Kind<List<T>> distinct = vectorOf(kind, allowed).withReader(value -> {
+        return nonEmptyVectorOf(kind, allowed).withReader(value -> {
             Set<T> seen = new HashSet<>();
-            Reader<T> once = item -> {
-                Optional<T> found = kind.read(item);
-                return found.isEmpty() || seen.add(found.get()) ? found : item.refuse("is there twice; once is enough");
-            };
-            return readItems(value, once, allowed);
+            Kind<T> once = kind.refusing(item -> !seen.add(item), _ -> "is there twice; once is enough");
+            return nonEmptyVectorOf(once, allowed).read(value);
         });
-        return atLeastOne(distinct, allowed);
     }
 
     static <T> Kind<List<T>> nonEmptyVectorOf(Kind<T> kind, String allowed) {
-        return atLeastOne(vectorOf(kind, allowed), allowed);
-    }
-
-    private static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
-        Kind<List<T>> some = kind.refusing(List::isEmpty, _ -> "found an empty vector; " + allowed);
-        return of(some, some::write, () -> {
-            Map<String, Object> schema = kind.schema();
-            schema.put("minItems", 1);
-            return schema;
-        });
+        Kind<List<T>> some = vectorOf(kind, allowed).refusing(List::isEmpty, _ -> "found an empty vector; " + allowed);
+        return of(some, some::write, () -> JsonSchema.type("array", "items", kind.schema(), "minItems", 1));
     }
 }
