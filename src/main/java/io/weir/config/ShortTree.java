@@ -22,15 +22,14 @@ final class ShortTree {
     private static final Object PROTOCOLS = map(PROXY.get("listen")).getOrDefault("protocols", "");
     private static final Map<String, Object> SETTINGS = SettingsKeys.STRUCTURE.write(Settings.DEFAULT);
     private static final Map<String, Object> WITHIN_PROXY =
-            Map.of("session-persistence", false, "dns-refresh-seconds", 30, "protocols", PROTOCOLS);
+            Map.of("session-persistence", false, "dns-refresh-seconds", 30L, "protocols", PROTOCOLS);
 
     private ShortTree() {}
 
     static Map<String, Object> of(Proxy proxy) {
-        Map<String, Object> tree = ConfigTree.of(proxy);
         Map<String, Object> defaults = new HashMap<>(PROXY);
         defaults.keySet().removeAll(List.of("name", "listen", "default-target"));
-        return map(shortened(without(tree, defaults)));
+        return map(shortened(without(ConfigTree.of(proxy), defaults)));
     }
 
     static Map<String, Object> of(Settings settings, Predicate<String> keys) {
@@ -57,16 +56,10 @@ final class ShortTree {
         return value;
     }
 
-    /** Removes the entries that equal their defaults. Numbers are compared as text, because their types may differ. */
-    static Map<String, Object> without(Map<String, Object> tree, Map<String, Object> defaults) {
+    private static Map<String, Object> without(Map<String, Object> tree, Map<String, Object> defaults) {
         Map<String, Object> rest = new LinkedHashMap<>(tree);
-        rest.entrySet().removeIf(entry -> isSame(entry.getValue(), defaults.get(entry.getKey())));
+        defaults.forEach(rest::remove);
         return rest;
-    }
-
-    private static boolean isSame(Object value, @Nullable Object other) {
-        return other != null
-                && (value instanceof Number ? value.toString().equals(other.toString()) : value.equals(other));
     }
 
     @SuppressWarnings("unchecked") // configuration trees have only string keys
