@@ -90,12 +90,12 @@ public final class Directive {
     }
 
     IpAddress address(String word) {
-        try {
-            return IpAddress.parse(
-                    word.startsWith("[") && word.endsWith("]") ? word.substring(1, word.length() - 1) : word);
-        } catch (IllegalArgumentException invalid) {
-            throw refusal("'" + word + "' is no IP address");
-        }
+        return tryAddress(word).orElseThrow(() -> refusal("'" + word + "' is no IP address"));
+    }
+
+    static Optional<IpAddress> tryAddress(String word) {
+        boolean hasBrackets = word.startsWith("[") && word.endsWith("]");
+        return IpAddress.tryParse(hasBrackets ? word.substring(1, word.length() - 1) : word);
     }
 
     Stream<Directive> all(String keyword) {

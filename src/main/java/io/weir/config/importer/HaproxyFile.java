@@ -23,7 +23,7 @@ final class HaproxyFile {
 
     private final Draft draft;
     /** For each section, the directives inherited from "defaults", followed by the section's own directives. */
-    private final Map<Directive, List<Directive>> effective = new HashMap<>();
+    private final Map<Directive, List<Directive>> effective = new LinkedHashMap<>();
 
     private final Map<String, Directive> backends = new LinkedHashMap<>();
     private final Map<Directive, HaproxySection> read = new HashMap<>();
@@ -49,8 +49,7 @@ final class HaproxyFile {
             }
         });
         List<Directive> services = new ArrayList<>();
-        for (Directive section :
-                sections.stream().filter(effective::containsKey).toList()) {
+        for (Directive section : effective.keySet()) {
             if (isStatistics(section, true)) {
                 ownPage(section);
             } else {

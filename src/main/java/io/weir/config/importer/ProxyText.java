@@ -52,13 +52,13 @@ final class ProxyText {
         this.routing = service.routing();
         this.pools = routing.pools();
         this.first = service.listeners().getFirst();
-        this.addresses = distinct(service, ImportedListener::address);
-        this.ports = distinct(service, ImportedListener::ports);
-        this.protocols = distinct(service, ImportedListener::protocol);
+        this.addresses = distinct(ImportedListener::address);
+        this.ports = distinct(ImportedListener::ports);
+        this.protocols = distinct(ImportedListener::protocol);
         this.targets = new TargetsText(pools, ports);
     }
 
-    private static <T> List<T> distinct(Draft.Service service, Function<ImportedListener, T> part) {
+    private <T> List<T> distinct(Function<ImportedListener, T> part) {
         return service.listeners().stream().map(part).distinct().toList();
     }
 

@@ -182,16 +182,11 @@ final class VrrpText {
         return first;
     }
 
+    /** Skips invalid addresses, as keepalived does. */
     private static Stream<IpAddress> addresses(Directive instance) {
         return Stream.concat(instance.all("virtual_ipaddress"), instance.all("virtual_ipaddress_excluded"))
                 .flatMap(block -> block.block.stream())
-                .flatMap(line -> {
-                    try {
-                        return Stream.of(line.address(line.keyword().replaceFirst("/.*", "")));
-                    } catch (InvalidInput ignoredByKeepalived) {
-                        return Stream.empty();
-                    }
-                });
+                .flatMap(line -> Directive.tryAddress(line.keyword().replaceFirst("/.*", "")).stream());
     }
 
     /** Removes the IPVS configuration. If a virtual server was not imported, keeps it and the shared IPVS settings. */
