@@ -203,10 +203,9 @@ public final class ConfigFile {
 
     /** Warnings about ineffective, suspicious or insecure settings, one line each. */
     public List<String> warnings() {
-        Map<String, String> hosts = hosts();
-        List<ConfigFinding> warnings = new ArrayList<>(IneffectiveSettings.in(desired, hosts, lines));
+        List<ConfigFinding> warnings = new ArrayList<>(IneffectiveSettings.in(desired, hosts(), lines));
         warnings.addAll(Exposures.in(desired, path, FileAccess::of, lines));
-        warnings.addAll(unusableTargetFiles(hosts));
+        warnings.addAll(unusableTargetFiles());
         return warnings.stream().map(warning -> warning.render(name)).toList();
     }
 
@@ -214,12 +213,12 @@ public final class ConfigFile {
      * Warns about unusable target files. Reads them only if the configuration is a local file, because other
      * configurations may be untrusted.
      */
-    private List<ConfigFinding> unusableTargetFiles(Map<String, String> hosts) {
+    private List<ConfigFinding> unusableTargetFiles() {
         if (path.isEmpty()) {
             return List.of();
         }
         Map<String, String> problems = new TreeMap<>();
-        targetFiles(hosts).forEach((key, location) -> {
+        targetFiles().forEach((key, location) -> {
             try {
                 TargetFile.read(TargetFile.path(location, path), Set.of());
             } catch (TargetFile.InvalidFileException invalid) {
@@ -235,11 +234,14 @@ public final class ConfigFile {
                 .toList();
     }
 
-    static Map<String, String> targetFiles(Map<String, String> hosts) {
+    /** Returns the location of each target file, by its path within the configuration. */
+    Map<String, String> targetFiles() {
         Map<String, String> files = new TreeMap<>();
-        hosts.forEach((key, host) -> TargetSource.parse(host)
-                .filter(source -> source.kind() == TargetSource.Kind.FILE)
-                .ifPresent(source -> files.put(key, source.location())));
+        if (desired.proxies().stream().anyMatch(TargetSource::isUsedBy)) {
+            hosts().forEach((key, host) -> TargetSource.parse(host)
+                    .filter(source -> source.kind() == TargetSource.Kind.FILE)
+                    .ifPresent(source -> files.put(key, source.location())));
+        }
         return files;
     }
 

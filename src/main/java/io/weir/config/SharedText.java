@@ -14,10 +14,7 @@ import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Heap;
 import io.weir.model.Prefixes;
-import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.model.Target;
-import io.weir.model.TargetSource;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -127,15 +124,9 @@ public final class SharedText {
      * the network must not read arbitrary files.
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
-        Map<String, String> errors = new LinkedHashMap<>();
-        Stream<Target> targets = file.desired().proxies().stream().flatMap(Proxy::targets);
-        if (TargetSource.files(targets).findAny().isPresent()) {
-            ConfigFile.targetFiles(file.hosts()).forEach((path, location) -> {
-                if (!mayName(location, lists)) {
-                    errors.put(path, onlyIn(lists));
-                }
-            });
-        }
+        Map<String, String> errors = file.targetFiles();
+        errors.values().removeIf(location -> mayName(location, lists));
+        errors.replaceAll((_, _) -> onlyIn(lists));
         return errors;
     }
 
