@@ -55,9 +55,6 @@ public final class SyntaxHints {
     }
 
     static Optional<String> leadingZero(String word) {
-        if (!word.startsWith("0") && !word.startsWith("+0") && !word.startsWith("-0")) {
-            return Optional.empty(); // avoids the slow regex below; this method runs for every number in a file
-        }
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()
                 ? Optional.of(word + " begins with a zero: write " + zero.group(1) + zero.group(2))
