@@ -280,6 +280,7 @@ final class Reconciliation {
                 return folded;
             }
             if (folded.size() == 1) {
+                publisher.countRefusal();
                 folded.getFirst().fail(refused);
                 return accept(List.of(), installed, now);
             }

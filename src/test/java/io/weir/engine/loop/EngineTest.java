@@ -115,6 +115,7 @@ class EngineTest {
                 .isInstanceOfSatisfying(
                         RefusedException.class,
                         refused -> assertThat(refused.reason()).isEqualTo(Reason.NO_ROOM));
+        assertThat(rig.engine.snapshot().refusals()).isEqualTo(1);
         assertThat(rig.engine.snapshot().synchronised()).isTrue();
     }
 
