@@ -5,6 +5,7 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
 import io.weir.policy.SharedFact.Kind;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -65,6 +66,14 @@ public record ClusterUpdate(
         public PeersCounted {
             connections = Map.copyOf(connections);
         }
+    }
+
+    /** Returns the targets whose drain this update starts or restarts. Repeats of a known drain are left out. */
+    public Set<ProxyTarget> newDrains(State state) {
+        PeerFacts known = unshared.contains(Kind.DRAIN) ? PeerFacts.NONE : state.peers();
+        Map<ProxyTarget, SharedFact.Drain> started = new HashMap<>(drains);
+        started.entrySet().removeIf(drain -> known.knows(drain.getKey(), drain.getValue()));
+        return StateMaps.keys(started, SharedFact.Drain::isDrained);
     }
 
     @Override

@@ -43,6 +43,11 @@ record PeerFacts(
         return new PeerFacts(draining, circuits, other);
     }
 
+    boolean knows(ProxyTarget target, SharedFact.Drain drain) {
+        SharedDrain known = drains.get(target);
+        return known != null && known.drain().began().equals(drain.began());
+    }
+
     long remaining(ProxyTarget target) {
         Map<NodeId, Long> reported = connections(target);
         return draining.stream()

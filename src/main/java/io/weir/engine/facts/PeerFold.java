@@ -114,11 +114,10 @@ final class PeerFold {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         facts.forEach((target, fact) -> {
-            SharedDrain before = known.get(target);
             if (!fact.isDrained()) {
                 known.put(target, new SharedDrain(fact, Map.of()));
                 undrain(drains, target, now);
-            } else if (before == null || !before.drain().began().equals(fact.began())) {
+            } else if (!state.peers().knows(target, fact)) {
                 known.put(target, new SharedDrain(fact, Map.of()));
                 long initial = connections.getOrDefault(target, 0L);
                 var start = new Drain.Event.Start(fact.timeout(), initial, state.drainingPeers());

@@ -17,7 +17,6 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Drain;
 import io.weir.policy.Recovery;
 import io.weir.policy.Sample;
-import io.weir.policy.SharedFact;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -93,10 +92,8 @@ final class PeriodicCounts {
             return connections(state.find(drain.proxy(), drain.target()), ids);
         }
         if (event instanceof ClusterUpdate update) {
-            Set<ProxyTarget> drained = StateMaps.keys(update.drains(), SharedFact.Drain::isDrained);
-            drained.removeIf(state.conditions()::isDrained);
             try {
-                return connections(drained, ids);
+                return connections(update.newDrains(state), ids);
             } catch (DataplaneException unreadable) { // a peer's drain must take effect even without the counts
                 errors.accept(String.valueOf(unreadable.getMessage()));
             }

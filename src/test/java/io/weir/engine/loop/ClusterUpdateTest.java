@@ -14,6 +14,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
+import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
@@ -102,6 +103,20 @@ class ClusterUpdateTest {
         assertThat(drain().state()).isEqualTo(DrainStatus.State.CANCELLED);
         assertThat(weight()).isPositive();
         assertThat(rig.decisions).isEmpty();
+    }
+
+    @Test
+    void a_timed_out_drain_that_a_peer_restarts_counts_the_connections_of_this_node() {
+        rig.flows.put(1, 7L);
+        rig.flows.put(2, 7L);
+        rig.tell(drain(at(1, PEER), Optional.empty()));
+        rig.pass(31_000);
+        assertThat(rig.engine.snapshot().conditions().drains().get(TARGET)).isInstanceOf(Drain.TimedOut.class);
+
+        rig.tell(drain(at(2, PEER), Optional.empty()));
+
+        assertThat(drain().state()).isEqualTo(DrainStatus.State.DRAINING);
+        assertThat(drain().initial()).isEqualTo(7);
     }
 
     @Test
