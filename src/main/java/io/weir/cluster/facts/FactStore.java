@@ -52,7 +52,6 @@ final class FactStore {
     }
 
     private final Map<FactKey, Entry> entries = new TreeMap<>();
-    private final Buckets buckets = new Buckets();
     private final long interval;
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
@@ -100,11 +99,10 @@ final class FactStore {
         }
         entry.lastConfigured = Math.max(entry.lastConfigured, now - ageMs);
         if (isNew) {
-            setShared(entry, false);
             entry.fact = merged;
             entry.fingerprint = FactWriter.fingerprint(key, merged);
         }
-        setShared(entry, age(entry, now) < staleMs());
+        entry.shared = age(entry, now) < staleMs();
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
@@ -120,7 +118,7 @@ final class FactStore {
             unconfigured += isConfigured ? 0 : 1;
             if (isConfigured && !wasConfigured) {
                 added.put(key, entry.fact);
-                setShared(entry, true);
+                entry.shared = true;
             } else if (wasConfigured && !isConfigured) {
                 entry.lastConfigured = now;
             }
@@ -132,7 +130,7 @@ final class FactStore {
         for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
             Entry entry = all.next();
             long age = age(entry, now);
-            setShared(entry, age < staleMs());
+            entry.shared = age < staleMs();
             if (age >= 2 * staleMs()) {
                 all.remove();
                 unconfigured--;
@@ -156,7 +154,11 @@ final class FactStore {
     }
 
     Buckets digest() {
-        return buckets.copy();
+        long[] buckets = new long[Buckets.COUNT];
+        for (Entry entry : entries.values()) {
+            buckets[entry.bucket] ^= entry.shared ? entry.fingerprint : 0;
+        }
+        return new Buckets(buckets);
     }
 
     List<AgedFact> in(long bucketMask, long now) {
@@ -190,12 +192,5 @@ final class FactStore {
 
     private long age(Entry entry, long now) {
         return isConfigured(entry.key.target()) ? 0 : Math.max(0, now - entry.lastConfigured);
-    }
-
-    private void setShared(Entry entry, boolean shared) {
-        if (entry.shared != shared) {
-            entry.shared = shared;
-            buckets.toggle(entry.bucket, entry.fingerprint);
-        }
     }
 }

@@ -82,9 +82,7 @@ record FactWriter(ByteBuffer out) {
     static byte[] digest(FactFrame.Digest digest) {
         int keyBytes = MAX_ENTRY_BYTES * digest.unconfirmed().size();
         FactWriter writer = head(DIGEST, HEAD + 1 + Long.BYTES * (Buckets.COUNT + 1) + keyBytes);
-        for (int i = 0; i < Buckets.COUNT; i++) {
-            writer.out.putLong(digest.buckets().fingerprint(i));
-        }
+        digest.buckets().fingerprints().forEach(writer.out::putLong);
         int kinds =
                 digest.kinds().stream().mapToInt(kind -> 1 << kind.ordinal()).sum();
         writer.out.put((byte) kinds).putLong(digest.checks());

@@ -166,6 +166,6 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     private static byte[] digest(long checks) {
-        return FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), checks, List.of()));
+        return FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), checks, List.of()));
     }
 }

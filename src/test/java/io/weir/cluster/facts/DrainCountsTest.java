@@ -28,7 +28,7 @@ class DrainCountsTest extends FactExchangeFixture {
         assertThat(news.participants).containsExactly(PEER);
 
         exchange.received(
-                PEER, FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.HEALTH), 0, List.of())), at(1));
+                PEER, FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.HEALTH), 0, List.of())), at(1));
         assertThat(news.participants).isEmpty();
     }
 

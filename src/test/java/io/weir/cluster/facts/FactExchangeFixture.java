@@ -32,6 +32,8 @@ abstract class FactExchangeFixture {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
     static final long WALL = 1_770_000_000_000L;
 
+    static final Buckets NO_FACTS = new Buckets(new long[Buckets.COUNT]);
+
     final List<FactFrame> sent = new ArrayList<>();
     final List<FactFrame> gossiped = new ArrayList<>();
     final News news = new News();

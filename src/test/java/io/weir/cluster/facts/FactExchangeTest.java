@@ -48,7 +48,7 @@ class FactExchangeTest extends FactExchangeFixture {
     @Test
     void a_node_sends_target_state_to_a_peer_only_if_the_peer_has_a_different_state_checksum() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        FactFrame.Digest nothing = new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of());
+        FactFrame.Digest nothing = new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of());
         exchange.received(PEER, FactWriter.digest(nothing), at(1));
         assertThat(sent).containsExactly(new FactFrame.Done(0));
 
@@ -122,7 +122,7 @@ class FactExchangeTest extends FactExchangeFixture {
         AgedFact drain = new AgedFact(DRAIN, drain(WALL), 0);
 
         List<byte[]> frames = FactWriter.facts(List.of(forced, drain), 8_000);
-        byte[] digest = FactWriter.digest(new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of(key)));
+        byte[] digest = FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of(key)));
 
         assertThat(frames).map(frame -> (int) frame[0]).containsExactly(2, 3);
         assertThat(frames)

@@ -52,7 +52,7 @@ class FactStoreTest {
 
         store.sweep(STALE);
         assertThat(store.in(-1, STALE)).isEmpty();
-        assertThat(store.digest()).isEqualTo(new Buckets());
+        assertThat(store.digest()).isEqualTo(FactExchangeFixture.NO_FACTS);
         assertThat(store.get(KEY)).hasValue(DOWN);
 
         store.sweep(2 * STALE);
