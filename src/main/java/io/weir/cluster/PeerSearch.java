@@ -4,16 +4,25 @@ package io.weir.cluster;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses the addresses at which to look for unreachable peers, and logs a warning if no seed node answers. */
+/**
+ * Chooses the addresses at which to look for unreachable peers, and logs a warning if no seed node answers. The seeds
+ * and the addresses of former peers are retried indefinitely, in round-robin order.
+ */
 final class PeerSearch {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
@@ -24,43 +33,84 @@ final class PeerSearch {
      */
     static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 
+    /** Prevents a flood of connection attempts if a hundred peers are dead. */
+    private static final int MAX_DIALED_AT_ONCE = 2;
+
+    private static final int REMEMBERED = 256;
+
     private final Map<PeerAddress, Long> joiningSince = new ConcurrentHashMap<>();
-    private final MissingPeers missing;
+    private final SequencedSet<PeerAddress> met = new LinkedHashSet<>();
+    private final Set<PeerAddress> forgottenSeeds = new HashSet<>();
+    private final PeerAddress self;
     private final Aliases aliases;
     private final IsolationAlarm isolation;
+    private SequencedSet<PeerAddress> seeds;
+    private int cursor;
 
     PeerSearch(List<PeerAddress> seeds, PeerAddress self, Aliases aliases, Duration alarmDelay) {
-        this.missing = new MissingPeers(seeds, self);
+        this.seeds = new LinkedHashSet<>(seeds);
+        this.self = self;
         this.aliases = aliases;
         this.isolation = new IsolationAlarm(alarmDelay, System.nanoTime());
     }
 
-    void seeds(List<PeerAddress> seeds) {
-        missing.seeds(seeds);
+    synchronized void seeds(List<PeerAddress> other) {
+        seeds = new LinkedHashSet<>(other);
+        met.removeAll(seeds);
+        forgottenSeeds.retainAll(seeds);
     }
 
-    void met(PeerAddress peer) {
-        missing.met(peer);
-        missing.expect(address -> aliases.lastOwner(address).equals(peer));
+    synchronized List<PeerAddress> seeds() {
+        return seeds.stream()
+                .filter(address -> !address.equals(self) && !forgottenSeeds.contains(address))
+                .toList();
     }
 
-    void forget(PeerAddress peer) {
-        missing.forget(address -> aliases.lastOwner(address).equals(peer));
+    private synchronized List<PeerAddress> expected() {
+        return Stream.concat(seeds().stream(), met.stream()).toList();
+    }
+
+    synchronized void met(PeerAddress peer) {
+        if (!peer.equals(self) && !seeds.contains(peer)) {
+            met.addLast(peer);
+            if (met.size() > REMEMBERED) {
+                met.removeFirst();
+            }
+        }
+        forgottenSeeds.removeIf(seed -> aliases.lastOwner(seed).equals(peer));
+    }
+
+    /** Stops waiting for a missing peer. Seed addresses are still dialed, because a new node may appear there. */
+    synchronized void forget(PeerAddress peer) {
+        Predicate<PeerAddress> isOfPeer = address -> aliases.lastOwner(address).equals(peer);
+        met.removeIf(isOfPeer);
+        seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
     List<PeerAddress> next(boolean hasPeers, Links links) {
-        boolean hasChanged = isolation.update(!hasPeers && !missing.seeds().isEmpty(), System.nanoTime());
+        boolean hasChanged = isolation.update(!hasPeers && !seeds().isEmpty(), System.nanoTime());
         if (hasChanged && isolation.isRaised()) {
             alone(links).ifPresent(message -> LOG.warn("cluster: {}", message));
         } else if (hasChanged && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
         joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
-        return missing.next(address -> aliases.leadsToMember(address, System.nanoTime()));
+        return nextMissing(address -> aliases.leadsToMember(address, System.nanoTime()));
+    }
+
+    synchronized List<PeerAddress> nextMissing(Predicate<PeerAddress> isPresent) {
+        List<PeerAddress> missing = new ArrayList<>(seeds);
+        missing.addAll(met);
+        missing.removeIf(address -> address.equals(self) || isPresent.test(address));
+        List<PeerAddress> next = new ArrayList<>();
+        for (int i = 0; i < Math.min(MAX_DIALED_AT_ONCE, missing.size()); i++) {
+            next.add(missing.get(Math.floorMod(cursor++, missing.size())));
+        }
+        return next;
     }
 
     List<PeerAddress> joining(Predicate<PeerAddress> isUnavailable, long now) {
-        List<PeerAddress> candidates = missing.expected().stream()
+        List<PeerAddress> candidates = expected().stream()
                 .filter(isUnavailable.negate())
                 .map(aliases::lastOwner)
                 .distinct()
@@ -73,11 +123,11 @@ final class PeerSearch {
     }
 
     Optional<String> alone(Links links) {
-        String seeds = missing.seeds().stream()
+        String failures = seeds().stream()
                 .map(seed -> seed + " (" + links.failure(seed).orElse("no answer") + ")")
                 .collect(Collectors.joining(", "));
-        return isolation.isRaised() && !seeds.isEmpty()
-                ? Optional.of("no seed answers: " + seeds + "; this node is alone until one does")
+        return isolation.isRaised() && !failures.isEmpty()
+                ? Optional.of("no seed answers: " + failures + "; this node is alone until one does")
                 : Optional.empty();
     }
 

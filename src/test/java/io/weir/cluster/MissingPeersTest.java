@@ -3,6 +3,7 @@ package io.weir.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.link.PeerAddress;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,12 +15,13 @@ class MissingPeersTest {
         return new PeerAddress("192.0.2." + last, 7946);
     }
 
-    private final MissingPeers missing = new MissingPeers(List.of(address(2), address(3)), address(1));
+    private final PeerSearch search = new PeerSearch(
+            List.of(address(2), address(3)), address(1), new Aliases(address(1), _ -> false), Duration.ZERO);
 
     private Set<PeerAddress> asked(Set<PeerAddress> present) {
         Set<PeerAddress> all = new HashSet<>();
         for (int i = 0; i < 20; i++) {
-            all.addAll(missing.next(present::contains));
+            all.addAll(search.nextMissing(present::contains));
         }
         return all;
     }
@@ -31,44 +33,45 @@ class MissingPeersTest {
 
     @Test
     void the_address_of_a_lost_peer_is_retried_like_a_seed_address() {
-        missing.met(address(9));
+        search.met(address(9));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
 
     /** The new seed list includes the node's own address, {@code address(1)}, which the node must not contact. */
     @Test
     void a_new_seed_list_replaces_the_old_one() {
-        missing.seeds(List.of(address(1), address(3), address(4)));
+        search.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
 
     @Test
     void a_node_makes_no_reconnection_attempts_while_all_peers_are_cluster_members() {
-        missing.met(address(1));
+        search.met(address(1));
         assertThat(asked(Set.of(address(2), address(3)))).isEmpty();
     }
 
     @Test
     void only_the_most_recent_256_peers_are_remembered() {
         for (int i = 0; i < 1000; i++) {
-            missing.met(new PeerAddress("192.0.2.9", 1 + i));
+            search.met(new PeerAddress("192.0.2.9", 1 + i));
         }
         Set<PeerAddress> all = new HashSet<>();
         for (int i = 0; i < 1000; i++) {
-            all.addAll(missing.next(_ -> false));
+            all.addAll(search.nextMissing(_ -> false));
         }
         assertThat(all).hasSize(2 + 256).contains(new PeerAddress("192.0.2.9", 1000));
     }
 
     @Test
     void a_forgotten_seed_node_is_still_contacted_but_not_reported_as_missing() {
-        missing.met(address(9));
+        search.met(address(9));
 
-        missing.forget(Set.of(address(3), address(9))::contains);
+        search.forget(address(3));
+        search.forget(address(9));
 
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3));
-        assertThat(missing.seeds()).containsExactly(address(2));
-        missing.expect(address(3)::equals);
-        assertThat(missing.seeds()).containsExactly(address(2), address(3));
+        assertThat(search.seeds()).containsExactly(address(2));
+        search.met(address(3));
+        assertThat(search.seeds()).containsExactly(address(2), address(3));
     }
 }
