@@ -2,11 +2,9 @@ package io.weir.cluster;
 
 import io.weir.cluster.link.DialTarget;
 import io.weir.cluster.link.Identity;
-import io.weir.cluster.link.Invitations;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkHandler;
 import io.weir.cluster.link.LinkKind;
-import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
@@ -205,18 +203,6 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /**
-     * Applies new keys and security settings to the peer links. A link keeps its queued frames if the peer meets the
-     * new settings.
-     */
-    public void use(Keyring keyring, Cluster settings) {
-        links.use(new LinkSecurity(keyring, settings.requireForwardSecrecy()));
-    }
-
-    public Set<NodeId> withoutForwardSecrecy() {
-        return links.withoutForwardSecrecy();
-    }
-
     /** Replaces the seed nodes. The scalecube library may keep contacting a removed seed until this node restarts. */
     public void seeds(List<Seed> seeds) {
         search.seeds(others(seeds));
@@ -230,12 +216,8 @@ public final class Membership implements AutoCloseable {
         return gone.isPresent();
     }
 
-    public long refused(LinkRefusal refusal) {
-        return links.refused(refusal);
-    }
-
-    public Invitations invitations() {
-        return links.invitations();
+    public Links links() {
+        return links;
     }
 
     public ConfigLinks configs() {

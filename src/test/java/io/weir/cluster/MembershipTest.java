@@ -158,11 +158,11 @@ class MembershipTest {
             Await.until("all have joined", () -> fabric.agree(1, 2, 3));
             fabric.redirect(2, 3);
             fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {7});
-            Await.until("it is counted", () -> fabric.node(1).refused(LinkRefusal.WRONG_NODE) > 0);
+            Await.until("it is counted", () -> fabric.node(1).links().refused(LinkRefusal.WRONG_NODE) > 0);
             fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {8});
             Await.until("the other one gets what is for it", () -> heard.contains("3 8"));
             assertThat(heard).containsExactly("3 8");
-            assertThat(fabric.node(3).refused(LinkRefusal.TRUNCATED))
+            assertThat(fabric.node(3).links().refused(LinkRefusal.TRUNCATED))
                     .as("the node that answered has seen nothing wrong")
                     .isZero();
         }
@@ -216,8 +216,8 @@ class MembershipTest {
             Await.until("two have joined", () -> fabric.agree(1, 2));
             Await.until(
                     "both have refused the third",
-                    () -> fabric.node(1).refused(LinkRefusal.NO_KEY) > 0
-                            && fabric.node(2).refused(LinkRefusal.NO_KEY) > 0);
+                    () -> fabric.node(1).links().refused(LinkRefusal.NO_KEY) > 0
+                            && fabric.node(2).links().refused(LinkRefusal.NO_KEY) > 0);
             assertThat(fabric.agree(1, 2) && fabric.agree(3)).isTrue();
         }
     }
@@ -265,7 +265,7 @@ class MembershipTest {
             try (Links clone = fabric.strange(3, Fabric.name(1))) {
                 clone.start();
                 clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {1});
-                Await.until("it is counted", () -> second.refused(LinkRefusal.UNWANTED) > 0);
+                Await.until("it is counted", () -> second.links().refused(LinkRefusal.UNWANTED) > 0);
                 fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {2});
                 Await.until("the member is heard", () -> heard.contains((byte) 2));
                 assertThat(heard).doesNotContain((byte) 1);

@@ -274,11 +274,12 @@ class SharedFactsTest {
         Await.until(
                 "the other version was counted",
                 () -> nodes.get(1).facts.counts().otherVersion() == 1);
-        assertThat(fabric.node(2).refused(LinkRefusal.MALFORMED)).isZero();
+        assertThat(fabric.node(2).links().refused(LinkRefusal.MALFORMED)).isZero();
 
         assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
                 .isTrue();
-        Await.until("the malformed one was counted", () -> fabric.node(2).refused(LinkRefusal.MALFORMED) == 1);
+        Await.until(
+                "the malformed one was counted", () -> fabric.node(2).links().refused(LinkRefusal.MALFORMED) == 1);
         assertThat(nodes.get(1).facts.counts().malformed()).isEqualTo(1);
     }
 }

@@ -10,6 +10,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -69,6 +70,10 @@ public final class Links implements AutoCloseable {
 
     public Invitations invitations() {
         return acceptor.invitations;
+    }
+
+    public LinkSecurity security() {
+        return Objects.requireNonNull(security.get());
     }
 
     public void start() {

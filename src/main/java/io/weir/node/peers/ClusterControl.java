@@ -9,6 +9,7 @@ import io.weir.cluster.Member;
 import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.LinkRefusal;
+import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.engine.Notice.MemberNotice;
@@ -41,22 +42,23 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     public ClusterStatus status() {
         Membership membership = service.membership();
         SharedFacts facts = service.facts();
-        boolean insecure =
-                service.keys() == 0 && !service.settings().bindAddress().isLoopback();
+        Links links = membership.links();
+        int keys = service.keys().size();
+        boolean insecure = keys == 0 && !service.settings().bindAddress().isLoopback();
         return new ClusterStatus(
                 membership.olderNamesake().isPresent() ? ClusterStatus.State.STOOD_BACK : ClusterStatus.State.RUNNING,
                 Optional.of(membership.self()),
                 membership.members().stream().map(ClusterControl::node).toList(),
                 service.settings().seeds().stream().map(Seed::toString).toList(),
                 insecure,
-                service.keys(),
+                keys,
                 service.behind(),
                 service.exclusion().or(membership::alone),
                 new FactStatus(facts.unsynchronizedPeers(), facts.counts()),
                 service.replication(),
                 takenOverFlows(),
-                Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, membership::refused)),
-                membership.withoutForwardSecrecy());
+                Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, links::refused)),
+                links.withoutForwardSecrecy());
     }
 
     @Override

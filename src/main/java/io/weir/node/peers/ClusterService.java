@@ -58,7 +58,6 @@ public final class ClusterService implements AutoCloseable {
 
     private volatile LongSupplier unreplicatedFlows = () -> 0;
 
-    private volatile Keyring keys;
     private volatile BooleanSupplier isOut = () -> true;
     private final InitialSync initialSync;
     private Snapshot seen = Snapshot.NONE;
@@ -68,7 +67,7 @@ public final class ClusterService implements AutoCloseable {
 
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
         this.settings = settings;
-        this.keys = keyring(settings);
+        Keyring keys = keyring(settings);
         boolean isGenerated = settings.nodeId().isEmpty() && NodeIdFile.isGenerated(self);
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
@@ -117,9 +116,9 @@ public final class ClusterService implements AutoCloseable {
         return settings;
     }
 
-    /** Returns the number of keys in the keyring. Without keys, connections to peers are not encrypted. */
-    int keys() {
-        return keys.size();
+    /** Without keys, connections to peers are not encrypted. */
+    Keyring keys() {
+        return membership.links().security().keyring();
     }
 
     public Optional<FlowStream.Observer> replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
@@ -187,8 +186,7 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private PeerReadiness askPeers() {
-        return PeerReadiness.ask(
-                membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
+        return PeerReadiness.ask(membership, settings.bindAddress());
     }
 
     /** Sets the condition under which this node tells peers that it cannot take a VIP. The condition must not block. */
@@ -320,13 +318,12 @@ public final class ClusterService implements AutoCloseable {
      */
     public ClusterReload reload(Cluster wanted) {
         Keyring reloaded = keyring(wanted);
-        Change names = new Change("settings.cluster.keyring", keys.names(), reloaded.names(), false);
+        Change names = new Change("settings.cluster.keyring", keys().names(), reloaded.names(), false);
         Optional<Change> change = names.before().equals(names.after()) ? Optional.empty() : Optional.of(names);
         return new ClusterReload(change, () -> {
-            membership.use(reloaded, wanted);
+            membership.links().use(new LinkSecurity(reloaded, wanted.requireForwardSecrecy()));
             membership.seeds(wanted.seeds());
             facts.share(wanted.sync());
-            keys = reloaded;
             settings = wanted.withBindAddress(Optional.of(settings.bindAddress()));
         });
     }

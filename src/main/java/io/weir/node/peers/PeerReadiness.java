@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 record PeerReadiness(Map<NodeId, Standing> standings) {
 
     /** Queries all live peers. A peer that does not respond within a few seconds is omitted. */
-    static PeerReadiness ask(Membership membership, IpAddress bind, LinkSecurity security) {
+    static PeerReadiness ask(Membership membership, IpAddress bind) {
+        LinkSecurity security = membership.links().security();
         Map<NodeId, Standing> standings = new TreeMap<>();
         for (Member peer : membership.members()) {
             if (peer.state().isPresent()

@@ -183,7 +183,7 @@ public final class SharedConfiguration {
         Cluster.Seed seed = new Cluster.Seed(self.host(), self.port());
         String welcome = keys + "\0" + SharedText.forPeer(text, written.settings(), seed, KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
-                + membership.orElseThrow().invitations().offer(welcome.getBytes(StandardCharsets.UTF_8))
+                + membership.orElseThrow().links().invitations().offer(welcome.getBytes(StandardCharsets.UTF_8))
                 + RoutedSources.placeholders(settings.sourceNetworks());
     }
 }
