@@ -5,7 +5,6 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
@@ -86,21 +85,16 @@ final class Acceptor implements AutoCloseable {
 
     /** Registers a connection before starting its thread, so that pending handshakes stay in arrival order. */
     private void receive(SocketChannel channel, boolean fromBacklog) {
-        try {
-            InetAddress from = ((InetSocketAddress) channel.getRemoteAddress()).getAddress();
-            PendingHandshakes.Caller caller = context.pending().enter(from, () -> Dialer.closeQuietly(channel));
-            Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, fromBacklog));
-        } catch (IOException gone) {
-            LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
-            Dialer.closeQuietly(channel);
-        }
+        InetAddress from = channel.socket().getInetAddress();
+        PendingHandshakes.Caller caller = context.pending().enter(from, () -> Dialer.closeQuietly(channel));
+        Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, fromBacklog));
     }
 
     private void handle(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
-        try (channel) {
+        try {
             shakeHands(channel, caller, fromBacklog).ifPresent(session -> serve(channel, session));
-        } catch (IOException gone) {
-            LOG.debug("cluster: a caller disconnected: {}", gone.getMessage());
+        } finally {
+            Dialer.closeQuietly(channel);
         }
     }
 
@@ -170,8 +164,8 @@ final class Acceptor implements AutoCloseable {
 
     /** Waits for the accepting thread, so that the port is free on return. */
     @Override
-    public void close() throws IOException {
-        server.close();
+    public void close() {
+        Dialer.closeQuietly(server);
         connections.values().forEach(AcceptedConnection::end);
         accepting.ifPresent(thread -> Interrupts.await(() -> thread.join(CLOSE_TIMEOUT)));
     }

@@ -25,13 +25,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** All encrypted connections of a node, incoming and outgoing, on one port. */
 public final class Links implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Links.class);
     private static final long MAINTENANCE_MILLIS = 500;
     private static final long IDLE_MILLIS = TimeUnit.MINUTES.toMillis(2);
     static final int BACKLOG = 256;
@@ -189,11 +186,7 @@ public final class Links implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        try {
-            acceptor.close();
-        } catch (IOException e) {
-            LOG.debug("cluster: cannot close the port", e);
-        }
+        acceptor.close();
         outgoingLinks().forEach(OutgoingLink::close);
         timer.shutdownNow();
         pending.close();
