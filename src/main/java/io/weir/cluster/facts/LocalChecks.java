@@ -8,17 +8,11 @@ import java.util.Set;
 /** Lets {@link FactExchange} control this node's health checks. No method may block. */
 public interface LocalChecks {
 
-    LocalChecks NONE = new LocalChecks() {
-        @Override
-        public void checkAnew(Set<ProxyTarget> targets) {}
-
-        @Override
-        public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
-    };
+    LocalChecks NONE = new LocalChecks() {};
 
     /** Checks these targets now, because the peers' reports on their health are no longer valid. */
-    void checkAnew(Set<ProxyTarget> targets);
+    default void checkAnew(Set<ProxyTarget> targets) {}
 
     /** Makes this node skip the health checks of these targets. Each target maps to the peers that check it. */
-    void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
+    default void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
 }

@@ -66,7 +66,8 @@ final class LocalDecisions {
             long wall) {
         if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
             ownChecks.put(checked.target(), checked);
-            return reportsHealthy ? Optional.of(healthy(wall)) : Optional.empty();
+            // The first "healthy" report is provisional, so a peer whose own check has failed will override it.
+            return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wall))) : Optional.empty();
         }
         SharedFact known = current.orElse(null);
         Health failure = known instanceof Health health && !health.healthy() ? health : null;
@@ -103,15 +104,6 @@ final class LocalDecisions {
         return !failure.node().equals(self) || !failure.error().equals(FactWriter.shortened(checked.error()));
     }
 
-    /**
-     * Creates a target's first "healthy" report. The report is provisional, so a peer whose own check has failed will
-     * override it.
-     */
-    private Health healthy(long wall) {
-        clock = clock.ticked(wall);
-        return new Health(true, "", false, clock.time());
-    }
-
     List<Decision> unreported(FactStore store) {
         return results(result -> store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                         .isEmpty())
@@ -131,13 +123,16 @@ final class LocalDecisions {
     }
 
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
+        return new SharedFact.Forced(healthy, tick(current, wall));
+    }
+
+    private HybridTime tick(Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
-        return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
+        return clock.after(current.map(SharedFact::at));
     }
 
     private SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
-        clock = clock.ticked(wall);
-        HybridTime at = clock.after(current.map(SharedFact::at));
+        HybridTime at = tick(current, wall);
         return switch (decision) {
             case Decision.Checked checked -> new Health(checked.healthy(), FactWriter.shortened(checked.error()), at);
             case Decision.Unchecked _ -> new Health(true, "", false, at);
