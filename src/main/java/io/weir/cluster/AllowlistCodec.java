@@ -3,9 +3,7 @@ package io.weir.cluster;
 import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.MessageCodec;
 import io.weir.cluster.MessageAllowlist.Sighting;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -35,9 +33,8 @@ final class AllowlistCodec implements MessageCodec {
 
     /** @throws IllegalArgumentException if the bytes are not exactly one complete message */
     Message message(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            Object content = new AllowlistInput(in, Message.class, 0).readObjectOverride();
-            if (content instanceof Message message && in.available() == 0) {
+        try (AllowlistInput in = new AllowlistInput(bytes)) {
+            if (in.readObject() instanceof Message message && in.available() == 0) {
                 return message;
             }
             throw new IllegalArgumentException("malformed message");
