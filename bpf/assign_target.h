@@ -12,13 +12,15 @@
 #include "unconfirmed.h"
 
 /*
- * When the selected target cannot serve a client, this many Maglev slots are searched for another target. If the other
- * targets own 10 % of the slots, the search nearly always succeeds. If they own 1 %, it succeeds in 7 of 10 cases.
+ * The number of Maglev slots to search for an alternative when the selected target cannot serve a client.
+ *
+ * The search nearly always succeeds if the other targets own 10 % of the table. Even if they own only 1 %, it succeeds
+ * 7 times out of 10.
  */
 #define OTHER_SLOTS 128
 /*
- * If the Maglev table yields no usable target, try up to this many members of the target group. The search skips only
- * targets on the client's own host, so 16 tries are enough unless 16 or more targets run there.
+ * How many entries of the group's member list to try if the Maglev slots yield no usable target. For example, the
+ * search may have to skip the targets on the client's own host. This limit allows for 15 such targets.
  */
 #define OTHER_MEMBERS 16
 

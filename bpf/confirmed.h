@@ -91,8 +91,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Applies a FIN or an RST again after a race. This CPU first applied it to a copy of a half-open flow, but another CPU
- * has meanwhile marked the flow as established. Without this step, the flow would stay open until its idle timeout.
+ * Handles a race: this CPU processed a FIN or RST on its copy of a half-open flow, while another CPU established the
+ * flow. The FIN or RST must be applied again, or the flow would stay open until its idle timeout.
  */
 __noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
 {
@@ -219,12 +219,12 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a direct server return packet must go straight to the server on this host, although it matches a flow.
+ * Direct server return: whether to ignore the packet's flow, and deliver the packet to the server on this host.
  *
- * This happens after the VIP has moved to a peer. The peer has already balanced the packet, and this host's flow is
- * stale.
+ * After the VIP has moved to a peer, that peer may send packets to this host's server. They can match a stale flow
+ * here, but must not be balanced a second time.
  *
- * A SYN ends the stale flow. Other packets leave it idle, so that the peer can take it over.
+ * A SYN ends the stale flow. Other packets leave the flow idle, so that the peer can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -310,9 +310,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * Reuse the closing flow for the new connection, with two exceptions:
-	 * - The target has closed the flow.
-	 * - mode_reopens() is true: the mode, such as full NAT, needs a new flow for the new connection.
+	 * Reuse the closing flow for the new connection, unless the target has closed the flow. Some modes, such as
+	 * full NAT, never reuse a flow; see mode_reopens().
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
@@ -322,9 +321,10 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 /*
  * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
  *
- * A SYN-ACK after the handshake usually means that the target has lost the connection, so this function sets
- * FLOW_RESET. The SYN-ACK could also be a late duplicate, so a later packet from the target can clear the flag again.
- * In contrast, an RST from the target closes the flow permanently.
+ * If the target sends a SYN-ACK after the handshake, it has probably lost the connection, so this function sets
+ * FLOW_RESET. If the SYN-ACK was only a late duplicate, a later packet from the target clears the flag.
+ *
+ * An RST from the target closes the flow permanently.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -27,14 +27,15 @@
 #include "output/next_hop.h"
 
 /*
- * How long a deleted flow still matches its target's packets, such as the answer to the last keepalive probe. Later
- * packets may belong to a direct connection from the same client port.
+ * How long Weir still recognizes a target's packets after their flow was deleted. For example, the answer to a
+ * keepalive probe may arrive late. The time is limited because the client may reuse its port to connect to the target
+ * directly, without the VIP.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a target's packet may belong to a newer connection, although it matches a deleted flow. If so, Weir ignores
- * the deleted flow, and does not answer with an RST.
+ * Called when a target's packet matches a deleted flow. Returns true if the packet may really belong to a newer
+ * connection. Weir then ignores the deleted flow, and sends no RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -42,11 +43,10 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, ignore the deleted flow, for two reasons:
-	 * - The packet may come from a target on this host, and belong to a new connection through another node.
-	 * - This hook cannot send an RST back.
+	 * At TC egress, assume that the packet does not belong to the deleted flow. A target on this host may have sent
+	 * it on a new connection that runs through another node. Also, this hook cannot reply with an RST.
 	 *
-	 * There is one exception: the packet is an RST, and the flow does not use source NAT.
+	 * If the flow does not use source NAT, RST packets are exempt from this rule.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

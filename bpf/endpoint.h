@@ -67,14 +67,16 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply from a server on this host must leave without NAT, because the node that receives it will translate
- * it. "scratch" must hold the reply's flow and rewrite. There are two cases:
+ * Whether another node will translate a reply from a server on this host. If so, the reply must leave this
+ * host untranslated. "scratch" must hold the reply's flow and rewrite.
  *
- * 1. Full NAT. The reply is addressed to the NAT source address, so it reaches the node that has this address.
- * 2. Plain NAT, if a peer owns the flow and has the VIP. Plain NAT requires the server's gateway to be the node with
- *    the VIP. So a reply that is routed through a gateway reaches that peer.
+ * The reply reaches another node in two cases:
  *
- * Case 2 does not apply if the listener is configured for full NAT, because its servers may use any gateway.
+ * 1. The flow uses full NAT. The reply goes to the node that has the NAT source address.
+ * 2. The flow uses plain NAT, a peer owns the flow and has the VIP, and the reply is routed through a
+ *    gateway. That gateway is the peer, because plain NAT requires servers to route through the VIP's node.
+ *
+ * Case 2 excludes listeners that are configured for full NAT, because their servers may use any gateway.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {

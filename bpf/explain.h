@@ -21,7 +21,7 @@ static __always_inline struct question *question_find(void)
 	return bpf_map_lookup_elem(&questions, &zero);
 }
 
-/* Builds a struct packet that stands for the first packet of the connection to be explained. */
+/* Simulates the first packet of the connection that "weir explain" asks about. */
 static __always_inline void packet_from_question(struct packet *packet, const struct question *question)
 {
 	*packet = (struct packet){

@@ -16,16 +16,16 @@
 #include "fast_syn.h"
 
 /*
- * How many times per second the slow path refreshes the record of a :per-datagram flow. Each pair of client socket and
- * target needs such a record, to translate replies.
+ * How many times per second the slow path refreshes a flow record of a :per-datagram listener. Weir needs these records
+ * to translate replies. A client socket has one record for each target that it reaches.
  *
- * A refresh also ends the client's old flow, if one is left from before :per-datagram was enabled.
+ * The client may still have an ordinary flow from before :per-datagram was enabled. A refresh ends that flow.
  */
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs the fields that read_datagram_record() compares into one word. Saving each field in its own variable would
- * exceed the BPF stack limit.
+ * Packs several fields of a flow into one word, so that read_datagram_record() can compare them. A separate variable
+ * for each field would exceed the BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {
@@ -37,9 +37,8 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Whether the flow table already has an up-to-date record for a datagram. The caller passes the expected record in
- * "entry", and this function overwrites it with the stored record. Returns false if the stored record is missing,
- * different or due for renewal.
+ * Compares "entry" with the datagram's record in the flow table. Returns true if the record exists, matches, and is not
+ * yet due for renewal. As a side effect, the record is copied into "entry".
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

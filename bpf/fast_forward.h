@@ -186,9 +186,11 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 /*
  * Checks that a flow record was not reused during the fast path's lock-free read.
  *
- * The digest orders the loads, so it must depend on every field that was read; see flow_is_unchanged(). This function
- * adds the target, mode and tunnel fields by reading them again. That is safe, because a CPU never reorders two loads
- * from one address.
+ * The CPU must not run this check before the caller's reads. To enforce that order, the caller computes "digest" from
+ * the fields that it has read; see flow_is_unchanged().
+ *
+ * The caller may omit the target, mode and tunnel fields, because this function rereads them and adds them to "digest".
+ * Rereading is enough, because a CPU never reorders two loads from one address.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -226,7 +228,7 @@ static __always_inline __u32 outer_address_digest(const void *frame, enum family
 				     ip6->saddr.in6_u.u6_addr32[0] ^ address_word(ip6->daddr.in6_u.u6_addr32);
 }
 
-/* Forwards a packet by direct server return, through a tunnel for IPv4 in IPv4 or IPv6 in IPv6. */
+/* Forwards a direct server return packet through an IPv4-in-IPv4 or IPv6-in-IPv6 tunnel. */
 static __always_inline int forward_ip_in_ip(hook_context *context, struct packet *packet, void *frame,
 					    const struct found_flow *found, const struct fast_route *route,
 					    const struct settings *settings)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Updates a flow for the SYN-ACK and the ACK of its handshake, in the XDP fast path. The caller has already found the
- * flow. It passes the record's id, and a snapshot of the record's first 8 bytes ("word").
+ * The XDP fast path for the last two packets of a TCP handshake, the SYN-ACK and the ACK. The caller looks up the flow
+ * record, and passes its id and a copy of its first 8 bytes ("word").
  *
  * Some features need the slow path for the whole handshake; fast_syn.h lists them. With :hairpin, only the SYN needs
  * the slow path.
@@ -12,8 +12,8 @@
 #include "fast_syn.h"
 
 /*
- * The state of a lock-free read of a flow record. It holds snapshots of the record's first 8 bytes ("word") and of the
- * bucket's insert count ("inserts"). If either value changes in the table, the read is invalid.
+ * Used to read a flow record without a lock, as with a seqlock. The reader saves the record's first 8 bytes in "word",
+ * and the bucket's insert count in "inserts". The read is valid only if both are still the same afterwards.
  */
 struct unlocked_read {
 	struct flow_bucket *bucket;
@@ -34,7 +34,7 @@ static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u
 	if (!bucket)
 		return false;
 	read->inserts = READ_ONCE(bucket->inserts);
-	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetches bucket->lock, which is in the same cache line */
+	(void)READ_ONCE(bucket->lru_stamp[0]); /* prefetch the cache line that also holds bucket->lock */
 	read->flow = load_after(read->inserts, &bucket->flows[way_of(id)]);
 	read->word = flow_word(read->flow);
 	read->flow = load_after(read->word, read->flow);

@@ -20,11 +20,10 @@
 #include "output/obstacle.h"
 
 /*
- * Whether the stored flow record translates packets in the same way as a fresh record. A reload or a change of this
- * host's address can make them differ.
+ * Whether the stored flow record still translates packets as a new record would. A record can become outdated after a
+ * reload, or when this host's address changes.
  *
- * NAT source addresses are compared with source_word(), because flow.source can encode one address in two ways; see
- * is_own_vip().
+ * Do not compare flow.source directly. It can refer to the same VIP either as SOURCE_VIP or by index; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -67,8 +66,8 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
 	/*
-	 * Remove the old record. The second argument must be that record's flow_word(). The new record has the same
-	 * flow_word(), because client and state are equal.
+	 * remove_duplicate() expects the flow_word() of the old record. We can compute it from the new record, because
+	 * both have the same client and state.
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));

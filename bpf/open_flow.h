@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that create a half-open flow for the listener in scratch->service. The Maglev table selects
- * the target. If that target cannot serve this client address and port, another is chosen.
+ * Creates a half-open flow for the listener in scratch->service. balance() calls these functions.
+ *
+ * The Maglev table selects the target. If there is a conflict, for example because that target cannot reply to the
+ * client, Weir picks another target. See assignment_conflicts().
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -113,8 +115,8 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether the flow can still move to another target. Returns false for a TCP connection that is past its handshake, and
- * for a packet that is an IP fragment other than the first.
+ * Whether the flow can still move to another target. A TCP connection cannot move after its handshake. A fragmented
+ * packet can move a flow only with its first fragment.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
@@ -180,9 +182,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
- * The new flow may conflict with a confirmed flow that differs only in its VIP. That older flow would then get the
- * target's replies. To save a lookup per SYN in a flood, the first packet skips the conflict check. The check runs on a
- * retransmission, or when the flow is confirmed.
+ * The same client port may already be connected to the same target through another VIP. That older flow would then get
+ * the target's replies. Weir checks for this conflict only on a retransmission, or when it confirms the new flow. This
+ * saves one lookup per SYN during a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -274,10 +276,10 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Ends the retries of a refused SYN when no other target is left. The target's next RST is then forwarded to the
- * client, instead of being hidden.
+ * Stops retrying a SYN, because there is no other target to try. During retries, Weir hides the target's RSTs from the
+ * client. After this call, the next RST reaches the client.
  *
- * Does nothing if the target has not refused the SYN.
+ * Does nothing unless the target has refused the SYN.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {

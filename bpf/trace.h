@@ -145,10 +145,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Stores a reason code in the trace if the code's packet counter has changed since the last call.
+ * Checks whether the counter for "reason" has changed since the last call. If so, records that reason in the trace.
  *
- * The tracer calls this function for every reason code, before and after a packet is handled. The changed counter shows
- * what happened to the packet. This indirect method adds no cost for untraced packets.
+ * The tracer finds out what happened to a packet by comparing all counters before and after the packet. This way,
+ * tracing adds no cost for untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

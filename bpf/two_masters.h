@@ -114,11 +114,11 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Whether this ARP or NDP request is the sender's first since another VRRP master announced key->address. Returns false
- * if there was no recent announcement.
+ * Detects a host's first ARP or NDP request for key->address after another VRRP master has announced that address.
+ * Returns false for a retry, or if there was no recent announcement.
  *
- * Duplicates within half a second also count as the first request, because a real retry takes about a second (RFC 4861
- * section 10, RFC 1122 section 2.3.2.1). For example, Linux can send two solicitations at once for an IPv6 gateway (see
+ * A duplicate within half a second does not count as a retry. Real retries come after about a second (RFC 4861 section
+ * 10, RFC 1122 section 2.3.2.1). Duplicates do occur: Linux can send two solicitations at once for an IPv6 gateway (see
  * rt6_probe).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
@@ -148,12 +148,11 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 }
 
 /*
- * Whether this host must ignore an ARP or neighbour discovery request for one of its addresses, because another host
- * has announced that address more recently. This function also tracks which host announced the address last, so it must
- * be called for outgoing frames too.
+ * Whether to drop an ARP or neighbour discovery request, so that only the other VRRP master answers it. The master that
+ * announced the address last should answer. Call this for outgoing frames too, because it also records announcements.
  *
- * Only broadcast and multicast frames are examined. A unicast request is always answered, because its sender already
- * uses this host's MAC. A duplicate address probe (a request without a source address) is always answered too.
+ * Unicast requests are never dropped, because their sender already uses this host's MAC. Neither are duplicate address
+ * probes (requests without a source address).
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for packets of half-open flows and of shadows, which are the replicas of peers' flows. The
- * steps find the flow, track its handshake, and confirm it. The flow is in scratch->entry.
+ * Handles packets of half-open flows and of shadows. A shadow is a replica of a peer's flow. balance() calls these
+ * functions to find the flow, track its handshake, and confirm it. The flow is in scratch->entry.
  *
- * This node takes over a shadow as soon as a packet of that flow arrives here. So failover need not wait until the peer
- * is declared dead.
+ * When a packet matches a shadow, this node takes the flow over at once. So failover need not wait until the peer is
+ * declared dead.
  *
- * A SYN is the exception, because a forged SYN must not affect a peer's flow. A SYN that matches a shadow opens a
- * separate half-open flow, which also gets the later packets of the new connection.
+ * A SYN never causes a takeover, because it may be forged. Instead, the SYN opens a separate half-open flow for the new
+ * connection.
  */
 #ifndef WEIR_UNCONFIRMED_H
 #define WEIR_UNCONFIRMED_H
@@ -61,8 +61,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * An upgrade copies the flows to a new table. Returns whether this packet may be a reply for a flow that is not copied
- * yet. Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
+ * Whether this packet may be a reply for a flow that an upgrade has not yet copied to the new flow table. Such a reply
+ * must not reach the kernel, which has no socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -101,11 +101,10 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client's packet belongs to this half-open flow. Called when the packet also matches a confirmed flow or the
- * replica of a peer's flow.
+ * Decides between two flows that match a client's packet: this half-open flow, and a confirmed or replicated flow.
+ * Returns true if the packet belongs to the half-open flow.
  *
- * Returns false if this node created the half-open flow mid-stream, without seeing a SYN (PICKED_UP). The node then
- * only guessed the target, whereas the other flow has the real one.
+ * A half-open flow that began without a SYN (PICKED_UP) loses, because this node only guessed its target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -203,8 +202,8 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 }
 
 /*
- * Fills in the rewrite and the next hop for a client's packet of the flow in scratch->entry. Returns false if XDP must
- * leave the packet to TC.
+ * Computes the address rewrite and the next hop for a client's packet. scratch->entry must hold the packet's flow.
+ * Returns false if XDP must leave the packet to TC.
  */
 static __always_inline bool route_request(hook_context *context, struct scratch *scratch,
 					  const struct settings *settings)

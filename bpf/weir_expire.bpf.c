@@ -39,14 +39,13 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. The limit depends
- * on the flow, so that a flood of forged packets displaces real connections last.
+ * Whether the table is too full to keep this flow beyond its idle timeout. Flows that may be forged have a
+ * lower threshold, so that a flood displaces them before real connections.
  *
- * If the flow may be forged, the result is true once the table is half full.
- *
- * For any other flow, the result is true in two cases:
- * - The table is three quarters full (the high watermark).
- * - TCP flows in the NAT modes fill half of the table. Only these flows have a verified client address.
+ * - A flow that may be forged is removed if the table is 50% full.
+ * - Any flow is removed if the table is 75% full (the high watermark).
+ * - Any flow is removed if verified flows alone fill 50% of the table. Only TCP flows in the NAT modes have a
+ *   verified client address.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -58,11 +57,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether TCP flows fill at least three quarters of the table (the high watermark). If so, Weir expires a flow early
- * after a client's RST, even though the RST may be forged.
+ * Whether TCP flows fill at least three quarters of the table (the high watermark). Above this mark, Weir trusts a
+ * client's RST and expires the flow early.
  *
- * UDP and direct server return flows (expiry->datagrams) are not counted. An attacker could forge such flows to reach
- * the watermark, and then end real connections with forged RSTs.
+ * UDP and direct server return flows (expiry->datagrams) do not count, because they are easy to forge. Otherwise an
+ * attacker could fill the table with them, and make Weir trust forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -70,14 +69,13 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table. The result is usually one of three values.
+ * Returns how long an idle flow stays in the table. The main cases are, from longest to shortest:
  *
- * The long retention time (RFC 5382, RFC 4787) is the default, because the target may still answer.
+ * - By default: the retention time of RFC 5382 or RFC 4787, because the target may still answer.
+ * - If the table is filling up, or the client has sent an RST: the idle timeout.
+ * - If the client has sent an RST and the table is above its high watermark: the closing timeout.
  *
- * The shorter idle timeout applies if the table is filling up, or if the client has sent an RST. The RST does not end
- * the flow, because it may be forged.
- *
- * The closing timeout is the shortest. It applies after a client's RST if the table is above its high watermark.
+ * A client's RST does not end the flow at once, because the RST may be forged.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -95,7 +93,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	 * timeout after the client's FIN.
 	 *
 	 * To free space, use the short closing timeout once UDP and DSR flows (expiry->datagrams) fill a quarter of the
-	 * table (high_watermark / 3).
+	 * table. high_watermark is three quarters of the table.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -120,8 +118,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * Returns false if the target may have answered on an unexpected interface (ANSWERED_UNPROVEN). That flag is ignored
- * for direct server return, where it is always set.
+ * In the NAT modes, ANSWERED_UNPROVEN means that a reply arrived on an unexpected interface, so the handshake may have
+ * succeeded. In direct server return, every flow has that flag, so the flag is ignored.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -150,8 +148,10 @@ __noinline bool load_if_failed(__u32 id)
 }
 
 /*
- * Frees a half-open flow that has timed out. An incomplete handshake also counts as a timeout of the target, unless a
- * bit in flow->answered is set. DSR flows always have such a bit.
+ * Frees a half-open flow that has timed out.
+ *
+ * An unfinished TCP handshake is blamed on the target, unless the flow has an ANSWERED_* flag (see abi/flow.h). A DSR
+ * target is never blamed, because its replies bypass this host.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -274,8 +274,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Requests at most one due TCP keepalive probe per hash bucket, to spread the probes over several scans. If the flag
- * "mark" is set, also restarts probing for idle flows.
+ * Requests a TCP keepalive probe for the first flow in the bucket that needs one. The other flows wait for later scans,
+ * which spreads the probes over time. If "mark" is true, also schedules new probes for the bucket's idle flows.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {

@@ -146,8 +146,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet, and returns the first step of SNI routing to run. Some steps need the connection's state (struct
- * hello). For those steps, this function also locks the state and looks it up.
+ * Parses the packet, and returns the first step of SNI routing to run. If that step needs the connection's state
+ * (struct hello), this function also locks the hash bucket and searches it for the connection.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

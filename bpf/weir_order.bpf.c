@@ -52,7 +52,10 @@ static __always_inline void order_read(struct flow_order *order, struct flow_ent
 	addresses->pad = entry->id;
 }
 
-/* Tries the exact target first, because shadow_resolve_target() also looks up the listener, which doubles the cost. */
+/*
+ * Whether this node knows the flow's target. Tries a direct lookup by address and port first. The fallback,
+ * shadow_resolve_target(), costs twice as much because it also looks up the listener.
+ */
 static __always_inline bool has_known_target(struct flow_entry *entry)
 {
 	struct target_key key = { .port = entry->flow.port, .family = target_family(&entry->flow) };
@@ -121,7 +124,10 @@ __noinline bool order_run(__u32 index)
 #define PREFETCHED_ORDERS 16
 _Static_assert(FLOW_ORDERS % PREFETCHED_ORDERS == 0, "the command list must consist of whole groups");
 
-/* Returns the hashed position of a command's flow as a flow id, or NO_FLOW at the end of the command list. */
+/*
+ * Returns the flow table position (a flow id) that a command's client address and port hash to. Returns NO_FLOW at the
+ * end of the command list.
+ */
 __noinline int order_locate(__u32 index)
 {
 	const struct flow_order *order = bpf_map_lookup_elem(&flow_orders, &(__u32){ index });
@@ -150,7 +156,10 @@ __noinline bool order_prefetch(__u32 first)
 
 		if (!bucket)
 			return false;
-		/* Fetch a pair of positions for IPv4 too, because a new flow gets the second if the first is taken. */
+		/*
+		 * FAMILY_V6 prefetches two adjacent positions. That also helps IPv4, where a new flow uses the
+		 * neighbouring position if its own is taken.
+		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}
 	return true;

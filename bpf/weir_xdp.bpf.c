@@ -12,7 +12,10 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* Handles a packet that the fast path has not sent: drops it or runs the pipeline, depending on "result". */
+/*
+ * Runs the full pipeline for a packet that the fast path did not send. Drops the packet instead if "result" is an
+ * error.
+ */
 static __always_inline int slow_path(struct xdp_md *context, enum fast_result result)
 {
 	struct scratch *scratch = scratch_find();

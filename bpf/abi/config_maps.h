@@ -192,8 +192,10 @@ struct {
 } settings SEC(".maps");
 
 /*
- * The only element of the map "settings". A global variable has a constant address, so it needs neither a lookup nor a
- * register. User space makes libbpf use that map for the section .bss, so there must be no other global variable.
+ * Gives direct access to the value in the map "settings". This saves a map lookup and a register, because a global
+ * variable has a constant address.
+ *
+ * Do not add other global variables: user space tells libbpf to use that map as the whole .bss section.
  */
 struct settings settings_value;
 

@@ -77,9 +77,8 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * An index in the maps "budgets" and "omitted", which rate-limit reports. The values of enum failure_kind come first,
- * followed by an index for packet traces. With separate limits, a flood of one kind of report cannot suppress the
- * others.
+ * Each kind of report has its own rate limit, so a flood of one kind cannot suppress the others. This enum indexes the
+ * rate limit maps, "budgets" and "omitted". It extends enum failure_kind with a value for packet traces.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,

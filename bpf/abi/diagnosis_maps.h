@@ -80,8 +80,8 @@ struct {
  * The input and output of "weir explain". User space writes the question, and the BPF program weir_explain writes the
  * answer.
  *
- * The program works in the map explain_scratch below, because packet processing could interrupt it and overwrite the
- * per-CPU scratch map.
+ * weir_explain keeps its temporary data in explain_scratch below. It cannot use the per-CPU scratch map, because an
+ * arriving packet could interrupt the program and overwrite that map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

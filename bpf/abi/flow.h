@@ -28,14 +28,14 @@ enum flow_state {
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* the connection was first seen mid-stream, and the client has sent a FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
-	/* A confirmed flow whose idle timeout has passed. Its record is kept only while the table has room. */
+	/* The flow was established, but has exceeded its idle timeout. Weir keeps it while the flow table has room. */
 	FLOW_SILENT = 11,
 	/*
 	 * A valid connection that could not become FLOW_ESTABLISHED, because the flow table was full. Weir forwards its
 	 * packets, but treats it as half open, so it can be evicted. Ordinary half-open flows are evicted first.
 	 */
 	FLOW_GUEST = 12,
-	/* The state after FLOW_GUEST, entered when the target sends a FIN. The flow can still be evicted. */
+	/* The target has sent a FIN on a flow that was in the state FLOW_GUEST. The flow can still be evicted. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -52,10 +52,10 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has finished closing: it sent an RST, or its FIN and final ACK */
 	/*
-	 * This node has taken the flow over from a peer. The flag appears in two places:
+	 * This node has taken the flow over from a peer. The flag has two uses:
 	 * - In an EVENT_OPENED event, it tells user space that the connection is not new.
-	 * - In a flow record, it keeps :on-idle :reset from resetting the flow, which may only look idle to this node.
-	 *   The flow's first packet on this node clears the flag; see resets_when_idle() in flow/state.h.
+	 * - In a flow record, it prevents an idle reset, because the peer may still be forwarding the packets.
+	 *   The first packet that arrives here clears the flag. See resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -160,7 +160,10 @@ struct flow {
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
+		/*
+		 * The state of the TCP keepalive probes, see flow/probe.h; 0 while the flow is half open. Weir also
+		 * probes flows that an operator has deleted, to get the sequence numbers for an RST.
+		 */
 		__u8 owner;
 		/*
 		 * The state of the TCP keepalive probes, see flow/probe.h. The field is 0 while the flow is half open.

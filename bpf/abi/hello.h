@@ -80,7 +80,7 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset: in the packet when receiving, in hello.bytes when sending */
+	__u32 from;   /* the payload's offset in a received packet; for sending, its offset in hello.bytes */
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* the SACK-permitted option; sack, mss and scale are valid only for a SYN */
@@ -149,7 +149,8 @@ struct hello {
 	__u16 earlier_target;  /* 1 + the target index of the previous flow from this client port; 0: none */
 	__u8 way;
 	__u8 stage;
-	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
+	/* the result of parsing the ClientHello (enum hello_outcome); the SNI route lookup does not change it */
+	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
 	 * Counts the attempts to run this connection's timeout handler. sni/tick.h triggers the handler by injecting an
@@ -207,7 +208,7 @@ struct hello_scratch {
 	__u32 flags;	    /* enum service_flag */
 	__u32 timeout;	    /* how long to wait for the ClientHello (:hello-timeout-ms), in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
-	__u32 reason;	    /* the enum reason to count if the packet is answered or dropped */
+	__u32 reason;	    /* why the packet is answered or dropped (enum reason), for the counters */
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
 	__u8 has_route;	    /* true if an SNI route has matched; the field "route" then holds it */

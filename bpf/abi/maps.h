@@ -63,8 +63,8 @@ struct {
 } id_generator SEC(".maps");
 
 /*
- * Connection and traffic counts for each pair of proxy and target. Writer: data path; user space deletes an idle
- * element once its proxy or target has been removed.
+ * The data path counts connections and traffic here, per proxy and target. After a proxy or target is removed, user
+ * space deletes its entries once they are idle.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
@@ -86,8 +86,8 @@ struct {
 } zero_counts SEC(".maps");
 
 /*
- * Counts the results of parsing TLS ClientHellos, by proxy. Writer: data path; user space deletes the elements of
- * removed proxies.
+ * Counts the results of parsing TLS ClientHellos, by proxy. The data path writes this map. User space deletes the
+ * entries of removed proxies.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
@@ -116,8 +116,8 @@ struct {
 } turns SEC(".maps");
 
 /*
- * The session persistence table, which binds clients to servers. Writer: data path; user space also adds the entries
- * that peers replicate, and removes expired entries.
+ * The session persistence table, which binds clients to servers. The data path writes this node's entries. User space
+ * adds the peers' entries and removes expired entries.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -41,11 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * This struct is a map key. The map has two kinds of keys for an interface:
-	 *
-	 * - "proxy" is 0. The data path looks up only this key.
-	 * - "proxy" is the ID of a proxy that used to listen on the interface. User space stores these keys so that it
-	 *   can read them back after a restart.
+	 * The ID of a proxy that used to listen on the interface, or 0. The data path looks up only the map entry with
+	 * proxy 0. The other entries exist so that user space can read them back after a restart.
 	 */
 	__u32 proxy;
 };
@@ -149,10 +146,10 @@ struct settings {
 	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
 	__u32 replicates;
 	/*
-	 * A 128-bit filter that quickly rules out destination addresses. An address is hashed to one bit by XORing its
-	 * bytes. If that bit is set, the address is neither a VIP nor a NAT source address.
+	 * A 128-bit Bloom filter of all current and former VIPs and NAT source addresses, written by user space. The
+	 * hash function XORs the bytes of an address.
 	 *
-	 * User space clears the bit of every address that is or was a VIP or a NAT source address.
+	 * The bits are inverted: 0 means "may be one of these addresses", and 1 means "certainly not".
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
@@ -280,8 +277,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The command ORDER_PROBE_ALL makes the timer schedule keepalive probes in every bucket. This field counts the
-	 * buckets that are left.
+	 * The number of buckets in which the timer must still schedule keepalive probes. The command ORDER_PROBE_ALL
+	 * starts this countdown.
 	 */
 	__s64 unmarked;
 };

@@ -91,7 +91,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* flow.sequence_offset, if the flow is SNI-routed; used by all commands */
+		__u32 sequence_offset; /* copied from an SNI-routed flow; not limited to ORDER_ADOPT */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;

@@ -27,7 +27,7 @@ struct load {
 	__s32 pending[2];
 	/* The state of the source port rotation, see mode/port_rotation.h. All zeros: no port has been chosen yet. */
 	__u32 port_secret;
-	__u16 port_counters[PORT_ROTATIONS]; /* by flow.source % PORT_ROTATIONS */
+	__u16 port_counters[PORT_ROTATIONS]; /* indexed by flow.source % PORT_ROTATIONS */
 	__u32 pad[2];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
@@ -43,7 +43,7 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 
 #define ACCESS_BITS 96
 
-/* The options of a proxy that apply to its existing flows. They are looked up by the proxy ID in the flow. */
+/* Per-proxy options that are still needed after a flow is created. The lookup key is the flow's proxy ID. */
 struct proxy_options {
 	__u32 established_timeout_sec; /* the TCP and UDP idle timeouts; 0: use the global timeout */
 	__u32 udp_timeout_sec;

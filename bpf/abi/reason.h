@@ -113,7 +113,7 @@
 	 * tags (VLAN 0) that Weir cannot check their addresses. \
 	 */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
-	/* A client bypassed the VIP and addressed a target directly, which Weir's firewall forbids. */ \
+	/* Weir's firewall dropped a packet that a client sent directly to a target instead of to a VIP. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
 	/* The kernel had no memory for a map entry that tracks fragments or statistics. */ \
 	X(NO_MEMORY, 37, FORWARDED, WARN, "The kernel has no memory for fragments or statistics; connections continue without them.") \

@@ -25,7 +25,7 @@ struct packet {
 	__u8 flags;	       /* enum packet_flag */
 	__u8 tcp_flags;
 	__u8 ttl;	       /* the IPv4 TTL or the IPv6 hop limit */
-	/* true at the egress hook, where packets are already routed and Weir translates only replies */
+	/* True at the egress hook. Packets there are already routed, and Weir translates only replies. */
 	__u8 egress;
 	__u8 transport_length; /* the length of the transport header, if parse_any() has read it */
 	__u16 gso_size;	       /* with PACKET_GSO: the payload size of each segment */
@@ -46,7 +46,7 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
  */
 struct flow_entry {
 	struct flow flow;
-	/* The flow's full-length addresses. Unlike in the flow table, they are set for IPv4 too. */
+	/* The flow's addresses, 16 bytes each. They are always set here; the flow table has them only for IPv6. */
 	struct flow_addresses addresses;
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
@@ -55,7 +55,7 @@ struct flow_entry {
 	 * address and port is in that state, so the table need not be searched.
 	 */
 	__u16 states;
-	__u16 direction; /* the enum direction of the packet that the key was built from */
+	__u16 direction; /* the direction of the packet being looked up (enum direction) */
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
 
@@ -120,7 +120,7 @@ struct scratch {
 	struct rewrite rewrite;
 	/* A snapshot of the flow record's first 8 bytes, taken at the lookup. They hold the client, state and flags. */
 	__u64 word;
-	/* the id of the packet's flow if the flow has completed its handshake; otherwise NO_FLOW */
+	/* The id of the packet's flow. It is NO_FLOW until the flow has completed its handshake. */
 	__s32 id;
 	union {
 		/*

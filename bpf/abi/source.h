@@ -23,11 +23,10 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * Two values that describe the port's TIME-WAIT state on the target; see mode/source_port.h.
-	 * - Bits 15-11: the top 5 bits of the closed connection's last TCP sequence number.
+	 * After a connection closes, the target may keep its socket in TIME-WAIT (see mode/source_port.h).
+	 * This field describes that socket, or is 0 if none was recorded.
+	 * - Bits 15-11: the top 5 bits of the connection's last TCP sequence number.
 	 * - Bits 10-0: the time at which TIME-WAIT began.
-	 *
-	 * The field is 0 if no TIME-WAIT state has been recorded.
 	 */
 	__u16 rest;
 };
@@ -75,7 +74,11 @@ struct port_choice {
 	/* The port of the half-open flow that has been idle the longest. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
-	__u32 sequence;		  /* the sequence number of the new flow's SYN */
+	/*
+	 * A per-CPU cache of the targets that have run out of NAT source ports during a SYN flood. Each entry holds a
+	 * target and a time; see flood_mark(). Unlike the other fields, this one persists between packets.
+	 */
+	__u32 sequence;
 	/*
 	 * The targets whose NAT source ports are exhausted by a SYN flood, as seen by this CPU. Each entry encodes a
 	 * target and a time; see flood_mark(). This is the only field of the struct that is kept between packets.

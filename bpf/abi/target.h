@@ -134,8 +134,8 @@ struct connection_counts {
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	/*
-	 * Traffic and handshake counters. If several proxies share a target, the first two use the faster counters in
-	 * struct target_counters. All other proxies use these two fields.
+	 * Fallback counters for a target that more than two proxies share. The faster counters in struct
+	 * target_counters have room for only two proxies, so any further proxy counts here.
 	 */
 	struct flow_totals traffic;
 	struct handshake_counts handshakes;

@@ -54,21 +54,23 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * The number of unevictable flows from this client address and port; the limit is UDP_FLOWS_OF_PORT. The number
-	 * is approximate, because flows are matched only by hash.
+	 * Counts the flows from this client address and port that cannot be evicted. The count is approximate, because
+	 * only hashes are compared. check_conflicts() uses it to enforce the limit UDP_FLOWS_OF_PORT.
 	 */
 	__u32 unevictable;
 	/*
-	 * The first 8 bytes of the obsolete record that must be removed (CONFIRM_AFTER_CLEANUP). The next field holds
-	 * that record's id.
+	 * If the result is CONFIRM_AFTER_CLEANUP, these two fields identify the record to remove. They hold its first 8
+	 * bytes and its id.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
 /*
- * Checks whether an existing record prevents the flow in "entry" from becoming established. Returns CONFIRM_DONE if
- * there is no conflict. "way" is the record's position in the bucket, and "word" is the record's first 8 bytes.
+ * Before the flow in "entry" becomes established, checks it for a conflict with the record bucket->flows[way]. Returns
+ * CONFIRM_DONE if there is no conflict.
+ *
+ * "word" holds the first 8 bytes of that record.
  */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
@@ -182,8 +184,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * Here, entry->states == HALF_OPEN means that entry_scan_tags() found no other flow from this client address
-	 * and port. So there can be no conflict.
+	 * Skip the conflict check if no other flow has this client address and port. entry_scan_tags() signals that
+	 * case by setting entry->states to HALF_OPEN.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -291,8 +293,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
 	/*
-	 * Call totals_flush() only to allocate the flow's traffic counters. An allocation failure is then reported at
-	 * once, as REASON_NO_MEMORY.
+	 * Allocate the flow's traffic counters now, so that a failure is reported at once as REASON_NO_MEMORY.
+	 * totals_flush() allocates them as a side effect.
 	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);

@@ -66,7 +66,7 @@ static __always_inline void end_closed_flow(struct flow_entry *entry, const stru
 		flow_change(id, flow_word(&entry->flow), ON_END, 0);
 }
 
-/* Records a TCP connection that bypasses the VIP, if this packet is addressed to a target's own address. */
+/* Tracks TCP connections that go directly to a target instead of through a VIP. Ignores all other packets. */
 __noinline int direct_note(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -162,10 +162,10 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * For a target's packet that matches a deleted flow: whether it really belongs to a direct connection, which bypasses
- * the VIP.
+ * Whether a target's packet belongs to a connection that bypasses the VIP, even though it matches a deleted flow.
  *
- * Unlike in is_direct_reply(), a payload proves nothing here. The target may still be sending data on the deleted flow.
+ * is_direct_reply() assumes that data packets belong to such a connection. That would be wrong here, because the target
+ * may still be sending data on the deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

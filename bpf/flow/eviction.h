@@ -116,7 +116,10 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
-/* A position chosen for a new record. It is valid only while the bucket's insert count still equals "inserts". */
+/*
+ * A position for a new record. Any later insert into the bucket invalidates it. To detect that, "inserts" saves the
+ * bucket's insert counter.
+ */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * In a cluster, waits one second before resetting an unknown connection. When a route changes or a VIP moves, a
- * connection's packets can reach this node before the peer has replicated the flow. This node silently drops such
- * packets during that second. The client retransmits them, and by then the replica has normally arrived.
+ * Delays the RST for an unknown connection by one second, in case a peer is about to replicate the flow.
  *
- * The wait has a cost. Weir sends an RST only in reply to a packet, and clients retransmit at growing intervals. So the
- * RST can come more than three seconds late. A node that has never had a peer therefore does not wait. This helps when
- * Weir replaces another load balancer and must reset all existing connections.
+ * After a route change or a VIP move, packets can reach this node before their flow's replica does. This
+ * node drops them during that second. When the client retransmits, the replica has normally arrived.
  *
- * If the replica never arrives, a client that only waits for data gets no RST. It hangs until its own timeout.
+ * Weir sends an RST only in reply to a packet. So the delay has two costs if no replica arrives:
+ * - The RST can be over three seconds late, because clients retransmit at growing intervals.
+ * - A client that sends nothing more gets no RST, and hangs until its own timeout.
+ *
+ * A node that has never had a peer sends the RST at once. Clients thus reconnect quickly when Weir replaces
+ * another load balancer.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H

@@ -204,8 +204,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Try the neighbouring position. IPv6 lookups miss there more often, so for IPv6 also prefetch the bucket for
-	 * the fallback, flow_find_by_tag().
+	 * Try the neighbouring position. If that fails too, flow_find_by_tag() must search the bucket. This happens
+	 * more often with IPv6, so prefetch the bucket for IPv6.
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);

@@ -3,8 +3,8 @@
  * Writes the session persistence table, which binds each client to a server (see select/persistence.h). Half-open flows
  * create no entries. If a client has several flows, the newest one determines the server.
  *
- * Entries have no reference count. Instead, the periodic scan for expired flows renews the entry of every flow. So an
- * entry's timeout starts to run only when the client's last flow has ended. The scan also recreates a lost entry.
+ * An entry must not expire while its client has a flow. So the periodic scan of the flow table renews each flow's
+ * entry, or recreates it if it is missing. No reference count is needed.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -15,10 +15,10 @@
 
 #define LEASE_SECONDS 6 /* extra lifetime, so that an entry lasts until the next flow scan renews it */
 /*
- * The minimum speed of the flow table scan, in buckets per second.
+ * The flow table scan covers at least this many buckets per second.
  *
- * A session persistence entry must last until the next scan renews it. So the scan's duration (buckets / LEASE_BUCKETS
- * seconds) is added to each entry's lifetime.
+ * Weir uses this rate to estimate how long a scan takes. It adds that time to the lifetime of each session persistence
+ * entry, so that the entry lasts until the next scan renews it.
  */
 #define LEASE_BUCKETS 50000
 
@@ -69,15 +69,12 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * In three cases, keep the stored entry and only extend its lifetime.
+		 * Renew the client's persistence entry instead of replacing it, if any of these is true:
 		 *
-		 * 1. The entry already has the address and port of this flow's server.
-		 *
-		 * 2. The entry has the same address but another port, and this flow is not newer than the entry.
-		 *
-		 * 3. An operator cleared the entry after this flow began. (A cleared entry has family 0.) The cleared
-		 *    entry must last as long as the flow. Otherwise the next scan would bind the client to the old
-		 *    server again.
+		 * - The entry already points to this flow's server and port.
+		 * - Only the port differs, and the flow is not newer than the entry.
+		 * - An operator cleared the entry (family 0) after the flow began. The entry is then a
+		 *   tombstone. If it expired before the flow, the next scan would restore the old server.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

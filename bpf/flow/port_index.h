@@ -273,10 +273,9 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves a slot for a port, and returns the slot's position.
+ * Reserves a slot for a port by compare-and-swap. Returns the slot's position, or NO_SLOT if another CPU won the race.
  *
- * The arguments "before" and "reservations" are the expected values of the slot and of set->reservations. Returns
- * NO_SLOT if another CPU has changed either.
+ * The caller passes the values that it last read: the slot in "before", and set->reservations in "reservations".
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -326,12 +325,11 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * Reserves a slot of the port index for a source port, and returns the slot's position. For speed, this function
- * compares only port numbers, not addresses. So it can succeed only in two simple cases:
- * - No slot in this hash bucket ("set") contains the port number.
- * - Exactly one slot contains the port number, and only as a leftover from a flow that has ended.
+ * The fast path for reserving a NAT source port. Returns the position of the reserved slot, or NO_SLOT if the caller
+ * must fall back to port_reserve().
  *
- * Returns NO_SLOT in all other cases; port_reserve() handles those.
+ * For speed, it compares only port numbers and ignores addresses. So it gives up if the port already appears in the
+ * hash bucket. The exception is a single stale slot of an ended flow, which it reuses.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

@@ -179,7 +179,10 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 	record_write(entry, HALF_OPEN);
 }
 
-/* Frees the unconfirmed flow in one of "states" that has the entry's client and VIP. Returns false if there is none. */
+/*
+ * Looks up an unconfirmed flow by the entry's client and VIP, and frees it. The flow's state must be in the mask
+ * "states". Returns false if there is no such flow.
+ */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
 	entry_apply(entry, ON_REMOVE, 0);
@@ -215,8 +218,8 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 #define VICTIM_TIMED_OUT 0x20000
 
 /*
- * Frees the record at position "way". Returns the record's target index ORed with VICTIM_* flags, or 0 if the position
- * was already free.
+ * Evicts a flow from a bucket. "way" is the flow's index in the bucket. Returns the flow's target index ORed with
+ * VICTIM_* flags, or 0 if there was no flow.
  */
 static __always_inline __u32 evict(struct flow_bucket *bucket, __u64 way, const struct settings *settings, __u32 now)
 {
@@ -354,13 +357,12 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the flow states in which record_insert() must look for a duplicate of this flow.
+ * Returns the states that record_insert() searches when it checks for a duplicate flow.
  *
- * For TCP, only a half-open flow is a duplicate. A SYN may open a new flow while a confirmed flow with the same
- * addresses and ports still exists.
+ * TCP searches only half-open flows, because a new SYN may reuse the addresses and ports of a confirmed flow.
  *
- * For UDP, a confirmed flow is a duplicate too. Another CPU may have created and confirmed the flow since this CPU's
- * first lookup. A second record could get a different target or source port.
+ * UDP also searches confirmed flows, because another CPU may have just created and confirmed this same flow. A
+ * duplicate could get a different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

@@ -66,9 +66,10 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * With session persistence, the first target gets 1.5 s to answer instead of 0.5 s. The client's third SYN then
-	 * triggers the retry, up to 3 s after its first SYN. So allow the extra second only if half-open flows live
-	 * longer than 3 s.
+	 * A target normally gets 0.5 s to answer. With session persistence, the first target gets 1.5 s.
+	 *
+	 * The longer wait delays the retry until the client's third SYN, which arrives up to 3 s after the first. The
+	 * flow must still exist then, so the longer wait requires a SYN timeout above 3 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A shadow is the replica of a flow that a peer owns. Packets of such a flow arrive at this node if the peer is dead or
- * the route has changed. A shadow's target is looked up by its address, because target indices differ between nodes and
- * change over time.
+ * A shadow is this node's copy of a peer's flow. It lets this node forward the flow's packets if the peer dies or the
+ * route changes.
+ *
+ * A shadow identifies its target by address, because target indices differ between nodes and change over time.
  */
 #ifndef WEIR_FLOW_SHADOW_H
 #define WEIR_FLOW_SHADOW_H
@@ -66,10 +67,7 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	return true;
 }
 
-/*
- * A quick check of whether the entry's client may have a shadow (a replica of a peer's flow). If false, the caller can
- * skip the lookup.
- */
+/* Returns false if the client certainly has no shadow (a replica of a peer's flow). This is cheaper than a lookup. */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {
 	const struct shadow_state *state = entry->states & SHADOWED ? shadow_state_find() : NULL;

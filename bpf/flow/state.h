@@ -81,7 +81,7 @@ enum flow_event {
 	ON_FORGET,
 };
 
-/* How a FIN or RST changes a flow that has completed its handshake: the state machine event and the flags to set. */
+/* The effect of a FIN or RST on a flow that has completed its handshake. */
 struct closing {
 	enum flow_event event;
 	__u32 flags;
@@ -273,11 +273,11 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Applies an event to a confirmed flow. Returns the flow's old state, or FLOW_NONE if nothing changed. If several CPUs
- * end a flow at once, only one of them updates the counters.
+ * Runs the state machine of a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed. If several CPUs
+ * end a flow at once, only one updates the counters.
  *
- * The parameter "word" holds the record's first 8 bytes as read at the lookup. If another client has since reused the
- * record, nothing changes.
+ * "word" is the caller's snapshot of the record's first 8 bytes, which identify the client. The event is ignored if the
+ * record now belongs to another client.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -322,8 +322,8 @@ static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. The timeout does not always remove
- * the flow: an idle flow may stay in the state FLOW_SILENT as long as the flow table has room.
+ * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. After this timeout, Weir may still
+ * keep the flow's record (in state FLOW_SILENT) if the flow table has room.
  */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {

@@ -14,7 +14,7 @@
 
 #include "flow/port_index.h"
 
-#define PROOF_SECONDS 64 /* a client address's verification expires after 1 to 2 times this duration */
+#define PROOF_SECONDS 64 /* a client address stays verified for 64 to 128 seconds */
 
 /* Returns the secret ACK number that Weir sends to challenge this client's SYN. */
 __noinline int challenge_number(struct flow_key *key)
@@ -32,11 +32,11 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot that records when a client address was verified.
+ * Returns the slot that records when a client address was verified. Several addresses can share a slot.
  *
- * Also writes a timestamp to *present: the current time in units of PROOF_SECONDS, plus a hash of the address. To mark
- * the address as verified, the caller stores this timestamp in the slot. If a later timestamp is for the same address,
- * the hashes cancel out, and the difference is the age of the verification.
+ * Also sets *present to hash(address) + the current time, in units of PROOF_SECONDS. Storing this value in the slot
+ * marks the address as verified. On a later call for the same address, *present - *slot is the time since the
+ * verification. For a different address, the result is effectively random.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

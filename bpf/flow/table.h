@@ -71,17 +71,17 @@ static __always_inline struct flow_bucket *bucket_of(__u32 id)
 	return bucket_find(id >> WAY_BITS);
 }
 
-/* The position of a flow id within its bucket, clamped so that the verifier accepts it as an index. */
+/* Extracts a flow's index within its bucket from the flow id. The result is clamped to satisfy the verifier. */
 static __always_inline __u64 way_of(__u32 id)
 {
 	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
 }
 
 /*
- * Rounds a position in a bucket down to an even number. An IPv6 record fills two positions, and starts at the even one.
+ * Returns the position in a bucket at which an IPv6 record starts. Such a record fills two positions: 0 and 1, 2 and 3,
+ * and so on. The argument is a position or a flow id.
  *
- * "way" may also be a flow id, whose low bits are the position. The result is clamped, so that the verifier accepts it
- * as an index.
+ * The result is clamped, so that the verifier accepts it as an index.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {

@@ -63,7 +63,9 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 {
 	__u64 difference = (word ^ other) << 16;
 
-	/* Stop the compiler from replacing the shift with a 64-bit mask, because the mask would need an extra register. */
+	/*
+	 * Without this barrier, the compiler turns "<< 16" into an AND with a 64-bit constant, which costs a register.
+	 */
 	barrier_var(difference);
 	return !difference;
 }

@@ -97,7 +97,7 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
  */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress);
 
-/* Returns the verdict for a packet that leaves the pipeline early with the given step. */
+/* Handles a packet that leaves the pipeline early, and returns its verdict. "step" says what to do with the packet. */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress);
 
 /*

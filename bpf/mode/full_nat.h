@@ -3,17 +3,16 @@
  * Full NAT replaces both the destination and the source of a client's packets. The target replies to an address of this
  * host, so it needs no route to the client through this host. Connection tracking works as in plain NAT (nat.h).
  *
- * Full NAT can also translate between IPv4 clients and IPv6 targets, or the reverse (MODE_CROSS_FAMILY).
+ * Full NAT can also connect IPv4 clients to IPv6 targets, or the reverse (:cross-family, MODE_CROSS_FAMILY). Each
+ * target group has one Maglev table for IPv4 clients and one for IPv6 clients. With :cross-family, a group that has
+ * only IPv6 targets, for example, puts them in both tables. See the Java class engine/plan/GroupPlan.
  *
- * The Java class engine/plan/GroupPlan builds one Maglev table for IPv4 clients and one for IPv6 clients. With
- * :cross-family, if a group has targets of only one family, both tables hold those targets.
+ * In a cluster, the nodes divide the source ports among themselves (see node/peers/ClusterService). A node replicates a
+ * flow only to peers that announce support for it. Full NAT needs version 4 of the replication format, and cross-family
+ * flows need version 7. See flow/FlowKind, flow/ChangesWriter and cluster/link/Identity.
  *
- * Replicating a full NAT flow needs version 4 of the cluster's frame format, and a cross-family flow needs version 7. A
- * peer gets these flows only if it announces support; see the Java classes flow/FlowKind, flow/ChangesWriter and
- * cluster/link/Identity. Nodes divide the source ports among themselves in node/peers/ClusterService.
- *
- * If this host's address changes, UDP flows continue from the new address. TCP connections that use the old address as
- * their NAT source address hang, like the host's own connections.
+ * If this host's address changes, UDP flows switch to the new address. TCP connections from the old address hang, just
+ * as the host's own connections do.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -56,12 +55,13 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host normally gets no source NAT. Its replies pass through the data path anyway, and the
-	 * kernel drops incoming packets that have a local source address.
+	 * Skip source NAT if the target runs on this host. The target's replies pass through the data path anyway.
+	 * Also, the kernel drops incoming packets that have a local source address.
 	 *
-	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its API server
-	 * through the VIP. After a failover, its packets travel through the peer and back, so their local source
-	 * address must be replaced. A loopback client does not need this, because its packets never leave the host.
+	 * Do use source NAT if the client and the target have the same address. For example, a Kubernetes node may call
+	 * its own API server through the VIP. After a failover, the client's packets go to the peer and come back.
+	 * Without source NAT, they would arrive with a local source address. Loopback clients are exempt, because their
+	 * packets never leave the host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -100,11 +100,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the NAT source address if the target is in the VIP's subnet. Do the same for a target on this
-	 * host, because no route supplies a source address there.
+	 * Use the VIP as the NAT source address if the target is in the VIP's subnet. Also use it for a target on this
+	 * host, because no route supplies a source address for such a target.
 	 *
-	 * A listener without a VIP uses the client's destination address instead, but only if this host owns that
-	 * address.
+	 * If the listener has no VIP, the address that the client connected to serves as the VIP. This host must own
+	 * that address.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -151,8 +151,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * If the flow uses the VIP as its NAT source (SOURCE_VIP), the reply's destination is the VIP, so store it.
-	 * Other flows ignore the stored value.
+	 * Store the reply's destination as the VIP. This is correct for flows that use the VIP as their NAT source
+	 * (SOURCE_VIP). Other flows ignore the value.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -228,8 +228,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * If the target closes first, records that the flow's NAT source port is in TIME-WAIT there. The target may then reject
- * a new SYN from that port.
+ * Marks the flow's NAT source port as in TIME-WAIT if the target closes the connection first. During TIME-WAIT, the
+ * target may reject a new SYN from that port.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

@@ -194,8 +194,8 @@ static __always_inline bool mode_header_is_pending(const struct flow *flow)
 }
 
 /*
- * Whether the flow has delivered its PROXY header. From then on, mode/proxy_guard.h checks the client's packets.
- * Otherwise the client could open a second connection through this flow, and send a forged PROXY header.
+ * Whether the flow has delivered its PROXY header. From then on, mode/proxy_guard.h checks the client's packets. The
+ * checks stop the client from reusing the flow for a second connection with a forged PROXY header.
  */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
@@ -258,8 +258,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether the current packet is a retransmission of a half-open flow's first packet. The parameter "opened" is the
- * half-open flow. The parameter "flow" is built from the current packet.
+ * Whether the current packet retransmits the first packet of the half-open flow "opened". The caller builds "flow" from
+ * the current packet.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -270,9 +270,9 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether a client's packet must be dropped because it could reach another client's connection. Full NAT reuses source
- * ports, so the target may still have an old connection on this half-open flow's port. Only the target's SYN-ACK proves
- * that the old connection is gone.
+ * Whether to drop a client's packet because the target has not sent its SYN-ACK yet. Full NAT reuses source ports.
+ * Until the SYN-ACK, the target may still have another client's connection on this port, and the packet could end up
+ * there.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

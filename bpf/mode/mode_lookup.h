@@ -44,7 +44,7 @@ __noinline int entry_from_key(struct flow_entry *entry, __u32 family, struct flo
 	return 0;
 }
 
-/* The following functions are about handshakes that the SYN proxy answers. */
+/* SYN proxy functions. */
 
 /* Whether this host answered the client's handshake itself, so that the client's SYN was never forwarded. */
 static __always_inline bool mode_proxies_handshake(const struct flow *flow)
@@ -61,8 +61,8 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 }
 
 /*
- * Whether a packet for this listener must be passed to the SYN proxy (the program weir_hello). Do not use this for
- * packets of a flow whose handshake is complete.
+ * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). Call this only if the packet
+ * has no established flow.
  */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {

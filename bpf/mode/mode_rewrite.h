@@ -83,8 +83,8 @@ static __always_inline __u32 mode_translate_syn(hook_context *context, const str
 }
 
 /*
- * Applies the packet changes that the flow's mode needs in addition to addresses and ports, such as adjusting sequence
- * numbers and TCP options. Returns the checksum delta.
+ * Adjusts a packet's sequence numbers, window and TCP options as the flow's mode requires. Does not change addresses or
+ * ports. Returns the checksum delta.
  */
 __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 {
@@ -205,7 +205,10 @@ static __always_inline __u32 mode_translate_quote(hook_context *context, const s
 	       header_shift_quote(context, quote, rewrite);
 }
 
-/* Adapts a flow's rewrite so that it applies to the outer IP header of an ICMP error about that flow. */
+/*
+ * Prepares NAT for the outer IP header of an ICMP error. On entry, "rewrite" describes the NAT of the flow that the
+ * error refers to. This function modifies "rewrite" in place.
+ */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)
 {

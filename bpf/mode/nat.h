@@ -169,8 +169,9 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 }
 
 /*
- * Returns the state machine event and the flow flags that a FIN or an RST causes. acknowledges_fin is true if the
- * packet comes from the target and acknowledges the client's FIN.
+ * Maps a FIN or an RST to a state machine event and the flow flags to set.
+ *
+ * acknowledges_fin is true if the target acknowledges the client's FIN in this packet.
  */
 static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)
 {

@@ -2,15 +2,15 @@
 /*
  * Proposes NAT source ports. The caller must check whether a proposed port is free; see source_port.h.
  *
- * A random port is often taken on a busy target, and each further try costs two cache misses. So TCP connections rotate
- * through all ports of a source address and target. The next port is then the one that was proposed longest ago.
- * Source addresses can share a rotation, as all VIPs do. Their ports then recur sooner.
+ * For TCP, a counter cycles through all ports, so it proposes the least recently tried port. Random ports would often
+ * be taken on a busy target, and each retry costs two cache misses. Each target has a few counters, and the source
+ * address selects one. If several addresses share a counter, as all VIPs do, their ports repeat sooner.
  *
- * A secret shuffles the order. That makes the ports harder to guess, and gives each node its own order. With one common
- * order, a node that takes over a VIP could meet a long run of ports that its peer has left in TIME-WAIT.
+ * Each node shuffles the port order with its own secret, which makes ports harder to guess. This also helps after a
+ * failover: with the same order, the new node could hit a long run of ports that the old node left in TIME-WAIT.
  *
- * The order repeats, so someone who sees the traffic to a target can predict the next ports. TCP's sequence numbers
- * still protect the connections. UDP ports are always random, because DNS depends on unpredictable ports (RFC 5452).
+ * Every cycle has the same order, so an eavesdropper can predict the next ports. TCP's sequence numbers still protect
+ * the connections. UDP ports are always random, because DNS needs unpredictable ports (RFC 5452).
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -46,10 +46,10 @@ static __always_inline __u32 covering_mask(__u32 number)
 }
 
 /*
- * A permutation of the numbers from 0 to "last". Each step is reversible, so no two numbers get the same result.
+ * Shuffles the numbers from 0 to "last". Each step is reversible, so no two numbers get the same result.
  *
- * The multiplication is reversible only if the range is a power of two. So each round shuffles the largest such range
- * that fits, and then reverses the order of all numbers, which moves the remaining numbers into that range.
+ * The multiplication needs a range whose size is a power of two. For example, if "last" is 99, a round shuffles only 0
+ * to 63. The round then replaces each number n with 99 - n, so that the next round also shuffles the other numbers.
  */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {

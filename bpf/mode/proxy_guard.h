@@ -43,17 +43,17 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * The probe timeout is 1/10 s. After taking over a peer's flow, this node probes whether the target still has the
- * connection. A timeout is needed because the answer may be routed to another node.
+ * After taking over a peer's flow, this node sends a probe to check that the target still has the connection. The
+ * answer may be routed to another node, so this node waits for at most 1/10 s.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
- * After the handshake, a flow with a PROXY header uses the field flow.answered for two values:
+ * After the handshake, a flow with a PROXY header stores two values in flow.answered:
  *
- * - GUARD_FIN_AGE holds the seconds from the start of the flow to the target's FIN, plus 1. The value 0 means
- *   "unknown".
- * - GUARD_FIN_TRUSTED is set if the data path expects to notice when the target acknowledges the client's FIN.
+ * - GUARD_FIN_AGE: 1 + the flow's age in seconds when the target sent its FIN; 0 if unknown.
+ * - GUARD_FIN_TRUSTED: set if Weir can recognize the target's ACK of the client's FIN. That normally requires
+ *   the FIN's sequence number; see guard_note_client_fin().
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
@@ -67,8 +67,8 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * FLOW_GUEST_CLOSING is a closing flow that was opened while the table was full. It does not store the time of
-	 * the target's FIN, so use the flow's age instead.
+	 * A "guest" is a flow that was opened while the table was full. A guest does not record when the target sent
+	 * its FIN, so measure FIN_WAIT_SECONDS from the start of the flow.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
@@ -106,8 +106,8 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Handles a FIN from the client. Sets GUARD_FIN_TRUSTED if Weir will be able to recognize the target's ACK of this FIN.
- * For that, Weir normally needs the FIN's sequence number.
+ * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag means that Weir can recognize the target's ACK of
+ * that FIN.
  *
  * Call this function before setting FLOW_FIN_CLIENT on the flow.
  */
@@ -118,16 +118,16 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. Set GUARD_FIN_TRUSTED if Weir will be able to recognize the target's
-		 * ACK. That requires either the FIN's sequence number or an earlier FIN from the target.
+		 * This is the client's first FIN. Weir can recognize the target's ACK of this FIN in two cases: the
+		 * FIN's sequence number is known, or the target has already sent its own FIN.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
 	} else if (!is_spliced(flow) && (!is_known || bpf_ntohl(tcp->seq) + tcp_payload_length(packet, tcp) + 1 !=
 							      flow->fin_acknowledgment)) {
 		/*
-		 * The client has repeated its FIN with a different or unknown sequence number. So it is unclear which
-		 * ACK to expect from the target.
+		 * The client has sent a second FIN, whose sequence number may differ from the first FIN's. Weir
+		 * therefore no longer knows which ACK number to expect from the target.
 		 */
 		flow->answered &= ~GUARD_FIN_TRUSTED;
 	}
@@ -151,10 +151,11 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether the client's packets must still wait for the target to answer a probe. The first call starts the wait.
+ * Whether this node is still waiting for the target to answer a probe. The first call starts the wait.
  *
- * When this node takes over a PROXY protocol flow, the probe checks that the connection is still open. If it closed
- * just before the peer died, a forwarded packet could open a new connection without a PROXY header.
+ * After taking over a PROXY protocol flow from a dead peer, this node probes the target before it forwards the client's
+ * packets. The connection may have closed just before the peer died. A forwarded packet could then open a new
+ * connection without a PROXY header.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -165,10 +166,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * A nonzero flow->answered marks the probe as sent.
-	 *
-	 * The same field is also read as the flow's age at the target's FIN (GUARD_FIN_AGE). That age is unknown here,
-	 * so store the safest guess: 1, the start of the flow.
+	 * Mark the probe as sent. Use the value 1, because may_be_closed() also reads this field as the time of the
+	 * target's FIN (GUARD_FIN_AGE). That time is unknown, and 1 means the earliest possible time, which is the safe
+	 * assumption.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

@@ -32,12 +32,12 @@
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
 #define RESERVE_TRIES 4
 /*
- * Once a half-open flow has been idle for this long, even a client with an unverified address may take its NAT source
- * port.
+ * How long an idle half-open flow's NAT source port is protected. After this time, any new client may take the port,
+ * without first passing a SYN challenge.
  */
 #define HANDSHAKE_SECONDS 2
 
-/* A port search returns this if the client must first pass a SYN challenge (see flow/syn_challenge.h). */
+/* A return value: the client gets no source port until it passes a SYN challenge (see flow/syn_challenge.h). */
 #define NEEDS_PROOF -2
 
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
@@ -55,7 +55,7 @@ enum port_cost {
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* using the port evicts a half-open flow, whose SYN may have been forged */
+	PORT_HALF_OPEN, /* a half-open flow has the port and would be evicted; its SYN may be forged */
 	PORT_BUSY,
 };
 
@@ -82,11 +82,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that may be in TIME-WAIT at the target. The target accepts the new SYN only
- * if its sequence number ("sequence") is above the old connection's last sequence number.
+ * Returns the cost of reusing a source port that may be in TIME-WAIT at the target. In that state, the target accepts a
+ * SYN only if its sequence number is above the old connection's last one.
  *
- * "slot" stores only the top 5 bits of the old number, so both numbers are compared as 5-bit values. The new value must
- * be higher by at least 2. This margin allows for data that the old connection sent after the slot was written.
+ * The slot stores only the top 5 bits of the old sequence number, so it counts in steps of 2^27 bytes. The new SYN must
+ * be at least two steps ahead, because the old connection may have sent more data after the slot was written.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -124,12 +124,12 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether to avoid the flow's source NAT port. Call this only if some listener uses the same port number. The target's
- * replies to that port could then be mistaken for client packets.
+ * Called when a candidate source NAT port is also a listener's port. Returns true if the port must be skipped,
+ * because the target's replies could be mistaken for client packets.
  *
- * - If the port may lie in a listener's port range, it is avoided only if the flow's source NAT address is that
- *   listener's VIP. Avoiding whole ranges could exclude most source ports.
- * - Any other listener port is always avoided, whatever the listener's VIP is.
+ * Such a port is normally skipped. But skipping a listener's whole port range could leave too few source ports.
+ * So for a port in or near a range, the address must match too: the source NAT address must be the listener's
+ * VIP.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -142,8 +142,9 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 }
 
 /*
- * Picks one of the listener's :source-addresses by a hash of the client's address, and returns its index. A client thus
- * keeps its NAT address while that has free ports. After every ADDRESS_TRIES failed ports, the next address is picked.
+ * Picks one of the listener's :source-addresses, and returns its index. A hash of the client's address makes the first
+ * choice, so a client normally keeps the same NAT address. The port search moves on to the next address after every
+ * ADDRESS_TRIES tries.
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
@@ -177,8 +178,8 @@ static __always_inline struct port_offer port_examine(struct scratch *scratch, c
 }
 
 /*
- * Evaluates one more source port, and returns whether the search can stop. The first try evaluates the flow's current
- * port, if it has one.
+ * Runs one step of the search for a source port, and returns whether the search can stop. Each step tests a random
+ * port. If the flow already has a port, the first step tests that port instead.
  */
 __noinline bool port_try(struct scratch *scratch, __u32 try)
 {
@@ -225,10 +226,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a NAT source port by evicting the flow that holds it, unless the cost exceeds the given maximum.
+ * Frees a NAT source port by evicting the flow that holds it. Does nothing if holder_cost() exceeds "most".
  *
- * The id identifies the flow that needs the port; a new connection passes NO_FLOW. A flow imported from a peer or
- * during an upgrade cannot change its port, so it may evict a non-established flow at any cost.
+ * Exception: a flow imported from a peer or by an upgrade needs this exact port, so it may evict any flow that is not
+ * established. For an imported flow, pass its id. For a new connection, pass NO_FLOW.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -245,10 +246,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address is its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peers do.
+ * Whether the flow uses its VIP as the NAT source address.
  *
- * Lookups compare flow.source, so they would miss a flow that stores the same address as an index into the map
- * "sources".
+ * flow.source can encode that address in two ways: as SOURCE_VIP, or as an index into the map "sources". The caller
+ * must use SOURCE_VIP, as peers do, because lookups treat the two encodings as different addresses.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -270,10 +271,10 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Encodes the flow's target and the current jiffy in one value.
+ * Returns a marker that means "this flow's target is under a SYN flood". The marker is valid for the current jiffy.
  *
- * port_choose() stores this value when the target is under a SYN flood. For the rest of that jiffy, it skips the port
- * search for that target's unverified clients, and returns NEEDS_PROOF.
+ * While a target is marked, port_choose() does not search for ports for unverified clients. It returns NEEDS_PROOF at
+ * once.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -324,8 +325,8 @@ __noinline int port_choose(struct scratch *scratch)
 }
 
 /*
- * Whether a source port is available for the flow in scratch->entry. Reserves nothing, but sets the flow's source
- * address to an address that has an available port.
+ * Checks whether source NAT has a free port for the flow in scratch->entry, without reserving the port. As a side
+ * effect, it stores the matching source address in the flow.
  */
 __noinline bool port_is_available(struct scratch *scratch)
 {
@@ -350,11 +351,11 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 	int position = NO_SLOT;
 
 	scratch->ports.sequence = sequence;
-	if (!flow->source_port) /* otherwise the fast path has already advanced the rotation */
+	if (!flow->source_port) /* the fast path may already have picked the first port to try */
 		flow->source_port = bpf_htons(first_source_port(flow, settings));
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < RESERVE_TRIES && position < 0; i++) {
-		if (i) /* the last port could not be reserved */
+		if (i) /* the previous attempt failed, so choose another port */
 			flow->source_port = 0;
 		position = port_choose(scratch);
 		if (position == NEEDS_PROOF || scratch->ports.cheapest.cost == PORT_BUSY)

@@ -31,10 +31,10 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether an upgrade has already copied this flow to the new flow table, and the copy has since ended.
+ * During an upgrade, checks whether this flow has already ended in the new flow table.
  *
- * Another connection may have used the same addresses and ports. To rule that out, the ages of the flow and the copy
- * must agree within 1/16 s.
+ * Equal addresses and ports do not prove that two records are the same connection, so their ages must also agree within
+ * 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -71,8 +71,9 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The old and the new flow table hold different connections from the same client port. Keep the younger
-		 * one. On a tie, the old table's connection (*order) wins only if it is established.
+		 * Two different connections have the same client port: "order" from the old flow table, and "flow" from
+		 * the new table. Keep the younger connection. If their ages are equal, keep "order" if it is
+		 * established, and "flow" otherwise.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -117,8 +118,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For TCP, copy the acknowledgment number. UDP uses this field for the time of the last target check. Reset
-	 * that time instead of copying it, because some older Weir versions left it unset.
+	 * TCP flows keep their acknowledgment number. In UDP flows, the same field holds the time of the last target
+	 * check. Some older Weir versions did not set that time, so initialize it here.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -17,8 +17,9 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Turns the replica of a peer's flow into a local flow that is marked as deleted. That flow counts toward this node's
- * flow limit. Returns false if the limit is reached, or if the replica or its target no longer exists.
+ * Takes over a replicated flow and marks it as deleted, so that this node answers its packets with RSTs. The flow then
+ * counts toward this node's flow limit. Returns false if that limit is reached, or if the replica or its target no
+ * longer exists.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {

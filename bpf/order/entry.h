@@ -57,8 +57,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a NAT source port or a SYN proxy sequence offset (indicated by flow->scales). Both values are
- * random, so is_same_connection() uses them to distinguish successive connections from one client port.
+ * Whether the flow has a random NAT source port or a random TCP sequence offset. is_same_connection() uses these values
+ * to tell apart connections from the same client port. Only SYN-proxied flows have an offset, and their flow->scales is
+ * nonzero.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -72,20 +73,17 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether the FINs and RSTs in a peer's report apply to this node's flow. The report could be about an earlier
- * connection from the same client port. To detect that, this function compares the age of the reported connection with
- * the age of the flow. It rejects the report if the reported connection is older by more than a margin. The margin
- * allows for replication delays, and is normally 0.5 s.
+ * Whether a peer's report of a FIN or RST is about this flow, and not about an earlier connection from the same
+ * client port. The reported connection may be at most 0.5 s older than the flow. This margin allows for
+ * replication delays.
  *
- * Two kinds of flow get a larger margin, MAX_REPORT_DELAY_SECONDS. Keepalive probes may fail to detect that such a flow
- * has closed, so rejecting a valid report could leave it open. Accepting a wrong report is the smaller risk.
+ * If a valid report is rejected, keepalive probes normally detect the close later. Probes are unreliable for two
+ * kinds of flow, so these get a larger margin, MAX_REPORT_DELAY_SECONDS:
  *
- * 1. A direct server return flow that this node took over from a peer.
- *    - Probes are unreliable, because Weir can probe only the client.
- *    - A wrong report is harmless, because the flow still forwards packets after it is closed.
- * 2. A flow with a random NAT source port or sequence offset.
- *    - Probes are unreliable in full NAT with BGP, because the target's answer goes to the peer.
- *    - A wrong report is unlikely, because both connections would need the same random value.
+ * 1. A direct server return flow that was taken over from a peer. Weir can probe only its client. Closing this
+ *    flow by mistake is harmless, because it still forwards packets.
+ * 2. A flow with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a
+ *    probe goes to the peer. A mix-up is unlikely, because both connections would need the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

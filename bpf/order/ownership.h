@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow and a peer's flow may have started at the same time. The peer's report can arrive late, so the
- * result is false only if the local flow is older than the reported age plus MAX_REPORT_DELAY_SECONDS.
+ * Whether the local flow is young enough to have started at the same time as a peer's flow. Allows up to
+ * MAX_REPORT_DELAY_SECONDS for the peer's report to arrive.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -114,11 +114,11 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer reports a connection that has already ended. A peer can miss the end during a network partition or a
- * takeover.
+ * Whether a peer's flow report (*order) is stale. A peer can miss the end of a connection during a network partition or
+ * a takeover.
  *
- * The report (*order) is compared with a stored replica (*shadow) of the same client address and port. A newer replica
- * from another peer proves that the client has reused the port.
+ * The report is stale if another peer has already sent a newer flow (*shadow) with the same client address and port.
+ * The client has reused the port, so the older connection must be over.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -197,8 +197,10 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 }
 
 /*
- * Takes over a dead peer's flow by turning its replica into a local flow. If a conflicting local flow exists, the
- * replica is removed instead. If the command names no owner, any peer's replica of the same connection is taken over.
+ * Takes over a dead peer's flow by turning its replica into a local flow. The replica must belong to the peer
+ * order->owner; 0 matches any peer.
+ *
+ * If the replica conflicts with an existing local flow, the local flow stays and the replica is removed.
  */
 __noinline enum order_result order_claim(struct flow_order *order, struct scratch *scratch)
 {
@@ -226,11 +228,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow at once if this node is already forwarding its packets (a PICKED_UP state). That happens
- * when packets arrive before the replica.
+ * Takes over a peer's flow if its packets reached this node before its replica did. This node then already forwards the
+ * connection, in a PICKED_UP state.
  *
- * Do not wait for another packet: the connection may have closed, and the peer would keep counting it until it times
- * out.
+ * Normally the next packet triggers a takeover. But the connection may have closed already, so no more packets may
+ * come. The peer would then count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

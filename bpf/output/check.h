@@ -76,8 +76,8 @@ static __always_inline const __be32 *check_client(const struct check *check)
 }
 
 /*
- * Rewrites a health check packet. Called if no flow matched. For other packets, returns STEP_REFUSE and keeps
- * scratch->reason.
+ * Called for a packet that matches no flow. If the packet belongs to a health check, this function rewrites it.
+ * Otherwise it returns STEP_REFUSE, and leaves scratch->reason unchanged.
  */
 __noinline enum step check_translate(hook_context *context, struct scratch *scratch)
 {

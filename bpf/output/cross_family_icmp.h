@@ -98,8 +98,10 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 }
 
 /*
- * Converts the header of an ICMPv6 error to ICMP. Returns false if ICMP has no such error. "overhead" is the size of
- * the quoted packet's IPv6 headers minus the size of an IPv4 header. It is subtracted from the reported MTU.
+ * Converts an ICMPv6 error header to ICMPv4. Returns false if there is no equivalent error.
+ *
+ * A reported MTU is reduced by "overhead": the number of bytes that the packet's IP headers grew in the translation to
+ * IPv6.
  */
 __noinline bool icmp_header_to_ipv4(struct icmp_header *icmp, __u32 overhead)
 {

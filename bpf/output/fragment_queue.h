@@ -34,13 +34,16 @@ static __always_inline struct waiting_line *fragment_queue_find(void)
 	return bpf_map_lookup_elem(&waiting_lines, &zero);
 }
 
-/* The indices in skb->cb for a queued packet's data. They start at 2, because mark_sent() uses 0 and 1. */
+/* A queued packet carries its metadata in skb->cb, at these indices. mark_sent() uses cb[0] and cb[1]. */
 enum waiting {
 	WAITING_INTERFACE = 2, /* the incoming interface */
 	WAITING_SINCE = 3,
 };
 
-/* Redirects the packet to the queue. Returns false if there is no queue, or if max_waiting packets are in it already. */
+/*
+ * Delays the packet by redirecting it to the fragment queue. Returns false if the queue does not exist, or already
+ * holds max_waiting packets.
+ */
 __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 {
 	const struct settings *settings = settings_find();
@@ -50,8 +53,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the queue's packet count after a second without activity. Queued packets keep updating queue->seen, so
-	 * they must have been lost, for example because the veth pair went down.
+	 * Packets update queue->seen for as long as they are queued. If it is over a second old, the packets were lost,
+	 * for example because the veth pair went down. Reset the count in that case.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
@@ -100,7 +103,10 @@ static __always_inline bool segment_must_wait(struct scratch *scratch)
 	       mode_holds_segments(&scratch->entry.flow);
 }
 
-/* Handles a packet that has passed through the veth pair: releases it, sends it around again, or times it out. */
+/*
+ * Checks whether a queued packet must keep waiting. Packets wait by looping through a veth pair, and this function runs
+ * once per loop. A packet leaves the loop when it can be forwarded or has timed out.
+ */
 static __always_inline int queue_poll(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

@@ -101,8 +101,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
 		/*
-		 * When translating to IPv6, reduce the MTU to leave room for a fragment header. For a packet that is
-		 * already a fragment, mtu_before_translation() has done so.
+		 * Translation to IPv6 adds a fragment header, so subtract its size from the MTU. If the packet arrived
+		 * as a fragment, mtu_before_translation() has already subtracted it.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))

@@ -205,8 +205,8 @@ static __always_inline bool hop_is_current(const struct hop *hop, const struct s
 }
 
 /*
- * Whether a target's cached hop is valid and less than a second old. Each CPU caches one hop per target, not per flow,
- * so a SYN flood causes no extra route lookups.
+ * Whether a target's cached next hop is valid and less than a second old. All flows to a target share one cache entry
+ * per CPU, so a SYN flood causes no extra route lookups.
  */
 static __always_inline bool target_hop_is_fresh(const struct target_counters *counters, const struct settings *settings,
 						__u32 now)
@@ -273,15 +273,15 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 
 /*
  * An entry of the map "client_hops", which caches the next hops towards clients. Flows share the entries, because most
- * clients are behind a few routers. "words" gives hop_hash() the bytes of the hop.
+ * clients are behind a few routers. The member "words" is the input for hop_hash().
  *
- * A flow record stores a keyed 64-bit hash of its hop, which selects the entry. A reader takes no lock: it copies the
- * entry and checks that the copy has this hash. A replaced or half-written entry fails the check, and counts as a cache
- * miss.
+ * Each flow stores: client_hop = keyed 64-bit hash of the hop XOR the client's address and port.
  *
- * The flow record itself may be reused for another client during the read. To detect that, the stored hash is XORed
- * with the client's address and port. The reader decodes it with the old client's address and port, gets a wrong hash,
- * and so has a cache miss.
+ * Readers take no lock. A reader undoes the XOR, uses the hash to find the entry, and copies the entry. If the copy has
+ * a different hash, the read counts as a cache miss.
+ *
+ * This check detects a replaced or half-written entry. Thanks to the XOR, it also detects a flow record that was reused
+ * for another client during the read.
  */
 union hop_words {
 	struct hop hop;

@@ -18,10 +18,10 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Returns REASON_LINK_LOCAL if a packet can be redirected to a link-local target, or else the reason why it cannot.
+ * Checks whether a packet can be redirected to a link-local target. The result REASON_LINK_LOCAL means success.
  *
- * An oversized or otherwise unsuitable packet is dropped (REASON_LINK_UNREACHABLE). It cannot be left to the kernel's
- * stack, because the stack would look for the target on the incoming interface.
+ * An unsuitable packet, such as an oversized one, is dropped (REASON_LINK_UNREACHABLE). The kernel cannot forward it
+ * either, because the kernel would look for the target on the incoming interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -134,7 +134,7 @@ static __always_inline bool stays_untranslated(enum reason obstacle)
 	       obstacle == REASON_REPLY_BY_STACK;
 }
 
-/* Whether the packet can still be redirected, provided that the kernel resolves the next hop's MAC. */
+/* Whether the only obstacle is an unknown next-hop MAC. The kernel can resolve it when the packet is redirected. */
 static __always_inline bool needs_neighbour_lookup(enum reason obstacle)
 {
 	return obstacle == REASON_NO_NEIGHBOUR || obstacle == REASON_REPLY_NO_NEIGHBOUR ||

@@ -102,7 +102,7 @@ static __always_inline void answer_ip_header(struct answer *answer, const struct
 
 #define CHECKSUM_PART 508 /* bpf_csum_diff() takes whole words, and fewer than 512 bytes in one call */
 
-/* The checksum of the answer's payload, which must be padded with zeros to a whole word. */
+/* Returns the transport checksum of a generated reply. The caller must zero-pad the data to a multiple of 4 bytes. */
 __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 length)
 {
 	struct answer *answer = answer_find();
@@ -297,11 +297,11 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Sends an RST to the destination of a TCP segment whose flow has been deleted, for example by an operator. The caller
- * sends another RST to the segment's source.
+ * Turns a TCP segment into an RST for its receiver. This is used after the flow was deleted, for example by an
+ * operator. The caller resets the sender.
  *
- * This function just sets RST and clears FIN in the segment, because the sequence numbers are already valid. It then
- * injects a copy at ingress, where the copy is translated and forwarded; see track_deleted().
+ * Only the flags change, because the sequence numbers are already valid. The RST is injected at ingress to be
+ * translated and forwarded; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -320,12 +320,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client gets the
- * minimum IPv6 MTU (1280) instead in two cases:
+ * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client
+ * gets the minimum IPv6 MTU (1280) in two cases:
  *
- * - The client is on this host. Linux then accepts the error only if the reported MTU is smaller than the MTU of the
- *   VIP's interface. Otherwise the client keeps sending packets of up to 64 kB. So the smallest MTU is the safest.
- * - The next hop's MTU is below the IPv6 minimum. This is possible if the packets are translated to IPv4.
+ * - The client is on this host. Linux ignores the error unless it reports a smaller MTU than the VIP's
+ *   interface has. An ignored error would leave the client sending packets of up to 64 kB.
+ * - The next hop's MTU is below 1280. This can happen if the packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -42,15 +42,18 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet may have arrived through the expected interface. The data path sees only the physical
- * port, so any VLAN device, bridge or bond counts as a match.
+ * Whether a VLAN-tagged packet may have arrived on the interface "expected". If that interface is a VLAN device, bridge
+ * or bond, assume that it did. The data path cannot check, because it sees only the physical port.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {
 	return packet->flags & PACKET_VLAN && !packet->egress && interface_has(expected, LINK_STACKED);
 }
 
-/* Whether a packet passes the reverse path check for the target with this index. A failure is counted. */
+/*
+ * Reverse path check: whether a target's reply arrived on the interface that leads to that target. A reply on the wrong
+ * interface is counted as REASON_REPLY_UNPROVEN.
+ */
 __noinline bool is_from_target(hook_context *context, struct packet *packet, __u32 index)
 {
 	const struct settings *settings = settings_find();

@@ -55,8 +55,8 @@ __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 }
 
 /*
- * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. The flag
- * if_absent also adds a missing UDP checksum. Returns false if the packet must be dropped.
+ * Computes a TCP or UDP checksum that the sender has offloaded to the NIC. The packet must not be a fragment. If
+ * "if_absent" is true, a UDP datagram without a checksum also gets one. Returns false if the packet must be dropped.
  */
 __noinline bool complete_checksum(hook_context *context, struct packet *packet, bool if_absent)
 {

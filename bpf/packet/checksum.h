@@ -57,7 +57,7 @@ static __always_inline __u32 checksum_address_delta(const __be32 *from, const __
 	return checksum_fold(sum);
 }
 
-/* The offset of the checksum in the header of TCP or UDP. */
+/* Returns the offset of the checksum field in a TCP or UDP header. */
 static __always_inline __u32 checksum_offset(__u8 protocol)
 {
 	return protocol == IPPROTO_UDP ? offsetof(struct udphdr, check) : offsetof(struct tcphdr, check);

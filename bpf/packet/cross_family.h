@@ -106,7 +106,7 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 	if (!is_fragment(packet)) {
 		/*
 		 * Clear DF if the IPv6 packet has at most 1,280 bytes. An IPv6 sender never lowers its path MTU below
-		 * that, so IPv4 routers may have to fragment them.
+		 * 1,280, so IPv4 routers must be allowed to fragment such a packet.
 		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
 		fields->identification = fields->may_fragment ? random_identification() : 0;

@@ -248,15 +248,15 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * Whether this is an IPv6 header without the loopback address ::1. For speed, any address that starts with 32 zero bits
- * counts as ::1. In practice, only ::1 starts that way.
+ * Whether the IP version is 6 and neither address is ::1. For speed, only the first 32 bits of each address are tested.
+ * In practice, ::1 is the only address in which they are all zero.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {
 	return ip->version == 6 && ip->saddr.in6_u.u6_addr32[0] && ip->daddr.in6_u.u6_addr32[0];
 }
 
-/* Whether the packet is TCP or UDP, and is long enough for that protocol's header according to its length fields. */
+/* Whether the packet is TCP or UDP, and its length fields leave room for the TCP or UDP header. */
 static __always_inline bool has_plain_transport(const struct packet *packet, const void *transport)
 {
 	const __u32 header = ip_header_length(packet->family);
@@ -330,7 +330,10 @@ static __always_inline bool has_plain_headers(const void *frame, enum family fam
 static __always_inline bool is_in_first_buffer(const hook_context *context, const struct packet *packet,
 					       const void *frame)
 {
-	/* Compare lengths, because Linux 6.1's verifier refuses to add a byte-swapped length to a pointer. */
+	/*
+	 * Compare lengths instead of pointers. packet->bytes comes from a byte swap, and Linux 6.1's verifier refuses
+	 * to add such a value to a pointer.
+	 */
 	return ETH_HLEN + packet->bytes <= (__u64)(packet_pointer(context, data_end) - frame);
 }
 

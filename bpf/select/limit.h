@@ -90,7 +90,7 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
-	/* Allow the connection if the client's token bucket could not be stored, or was evicted again at once. */
+	/* Allow the connection if the client still has no token bucket: the insert failed, or the map evicted it. */
 	return !full_at || limit_take(full_at, rate, cost, capacity, action);
 }
 

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether the target of an existing flow may still serve its client. A target is active (takes new connections)
- * if it has a slot in the Maglev table of the client's target group. Searching the table would be slow, so user space
- * also writes a list of each table's targets to the map "members". To find a table's list in that map, divide the
- * table's offset by 16 and round up.
+ * Checks whether an existing flow may keep its target.
  *
- * A list begins with the number of active targets and the number of draining targets. The active targets follow, and
- * then the draining targets, both sorted by index. If there is space, the list ends with the active targets' weights.
+ * An active target takes new connections, and has slots in its group's Maglev table. A draining target still
+ * serves its persistent clients, and keeps its UDP flows until the drain ends.
  *
- * Draining targets are listed because they still serve some clients. They keep the clients that session persistence has
- * bound to them, and they keep their UDP flows until the drain ends.
+ * Searching a Maglev table is slow, so user space also lists each table's targets in the map "members". The
+ * list starts at ceil(table offset / 16), and contains:
+ *
+ * 1. the number of active targets, and the number of draining targets
+ * 2. the active targets, sorted by index
+ * 3. the draining targets, sorted by index
+ * 4. the weights of the active targets, if there is space
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -17,13 +19,13 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* The map "members" lists the targets of Maglev tables of at least this size. Smaller tables are searched directly. */
+/* A Maglev table with fewer slots than this is searched directly, without the map "members". */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. This is also the most targets that can be configured in a
- * group. A group can be larger only if its DNS names resolve to several addresses.
+ * The maximum number of targets that a linear search visits. It equals the limit on configured targets per group. DNS
+ * names and target files can expand a group beyond this limit.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -32,8 +34,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * The maximum number of chunks that has_slot() searches in a Maglev table. 86 chunks of 96 slots cover a table of 8,209
- * slots. Larger tables are never searched, because their targets are always listed in the map "members".
+ * has_slot() searches a Maglev table in at most this many parts. That is enough for a table of 8,209 slots. A larger
+ * table needs no search, because the map "members" always lists its targets.
  */
 #define PARTS_SEARCHED 86
 
@@ -47,8 +49,8 @@ static __always_inline int member_word(__u32 position)
 }
 
 /*
- * The position and size of one target list in the map "members". Both counts are 0 if the Maglev table has no target
- * list.
+ * Locates a Maglev table's list of targets in the map "members". "active" and "draining" count the targets; both are 0
+ * if there is no list.
  */
 struct member_list {
 	__u32 first;
@@ -141,10 +143,9 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns a Maglev table's nth target, or -1 if n is past the end.
+ * Returns a group's nth target, or -1 if n is out of range. Draining targets come after the active ones.
  *
- * The target comes from the table's member list, which includes draining targets. A table without a member list is read
- * slot by slot instead.
+ * If the map "members" does not list the group, returns the target in slot n of the Maglev table instead.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -159,7 +160,7 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 enum serving {
 	SERVES_NEW,   /* tests whether the target accepts new connections */
 	SERVES_DATAGRAMS, /* for UDP flows: tests whether the target is active or draining */
-	SERVES_IF_SELECTED,   /* tests whether the Maglev table selects this target for the packet */
+	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for the packet */
 };
 
 /* Whether an existing flow may keep its target for this packet. "how" selects the test that the target must pass. */
@@ -172,10 +173,7 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet)
 		return false;
 	service = listener_find(packet);
-	/*
-	 * The listener may have been removed, or may have no targets. A UDP flow then keeps its target, but a TCP flow
-	 * does not.
-	 */
+	/* If the listener was removed or has no targets, only UDP flows may keep their target. */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*

@@ -62,12 +62,12 @@ struct search {
 	 * ties are distributed in proportion to the targets' weights.
 	 */
 	__u16 preferred;
-	bool has_room; /* the best target is below its connection limit, counting pending handshakes */
+	bool has_room; /* the best target so far is below its connection limit, even with its pending handshakes */
 };
 
 /*
- * Keeps the less loaded of two targets in *search: the best so far, or the n-th active target. Compares load / weight
- * by cross-multiplying, because division is slow.
+ * Compares the n-th active target with the best target so far, and stores the less loaded one in *search. The ratios
+ * load / weight are compared by cross-multiplying, because division is slow.
  */
 static __always_inline void compare_member(struct search *search, __u32 n)
 {
@@ -133,8 +133,8 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 }
 
 /*
- * Returns the counter with which datagram_target() selects a target. Returns NULL where no counter is used: for
- * fragments, and for listeners that select the target by client address.
+ * Returns the round-robin counter for datagram_target(). Returns NULL if the packet is a fragment, or if the listener
+ * selects targets by client address.
  */
 static __always_inline __u64 *datagram_counter(const struct packet *packet, const struct service *service,
 					       const struct choice *choice)

@@ -14,8 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * For REASON_NO_TARGET, answer only if all targets in the group are unusable. If some are usable, the packet may come
- * from a peer's connection to a target that is still unknown here. An answer would abort that connection.
+ * REASON_NO_TARGET can also mean that a peer's connection uses a target that this node does not know yet. An answer
+ * would abort that connection. So this reason is answered only if the group has no usable target at all.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -44,9 +44,7 @@
 enum bind_step {
 	BIND_ANSWER_SYN,
 
-	/*
-	 * The following steps run in this order. They run under the lock that protects the connection's struct hello.
-	 */
+	/* The following steps run in order, while the connection's struct hello is locked. */
 	BIND_MATCH_CLIENT,
 	BIND_OPEN_HELLO,
 	BIND_RECEIVE,
@@ -66,7 +64,7 @@ enum bind_step {
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
 #define REMAINDER_SECONDS \
 	7 /* the extra time that a client gets once it has begun its ClientHello; see reading_timeout() */
-#define REPLAYS_A_SECOND 5 /* buffered bytes are first retransmitted after 1/5 s = 200 ms, Linux's minimum RTO */
+#define REPLAYS_A_SECOND 5 /* the initial retransmission timeout is 1 s / 5 = 200 ms, Linux's minimum RTO */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {

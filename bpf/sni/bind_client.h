@@ -128,11 +128,11 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment whose addresses and ports match the connection in "hello", but whose sequence numbers do
- * not. The result depends on the connection's stage:
- * - Until the target answers the SYN, every such segment is dropped.
- * - While the buffered bytes are replayed to the target, only an RST is dropped, because it would end the new flow.
- * - After the replay, no segment is dropped.
+ * Whether to drop a foreign segment. Such a segment has this connection's addresses and ports, but the wrong
+ * sequence numbers.
+ * - Until the target answers the SYN, drop all of them.
+ * - While the buffered bytes are replayed to the target, drop only RSTs, which would end the new flow.
+ * - After the replay, drop none.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -144,9 +144,9 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The segment seems to belong to a new connection, but arrived before that connection's first segment. It is
-	 * dropped, because only the first segment allows an exact cookie check. A later segment can be at any offset up
-	 * to HELLO_ROOM, so its cookie is easier to forge.
+	 * A later segment of a new connection seems to have overtaken the first segment. Weir drops it, because it is
+	 * too easy to forge. A cookie matches exactly one sequence number for the first segment, but up to HELLO_ROOM
+	 * numbers for a later segment.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -175,16 +175,17 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 means that this is the client's first segment, and that its SYN cookie is valid. Open a new
-	 * connection if there is no SNI-routed flow yet, or if the client has sent a new SYN (FLOW_REOPENING).
+	 * cookie_offset() returns 0 for the client's first segment with a valid SYN cookie. That segment opens a new
+	 * connection. If an SNI-routed flow already exists, the client must also have sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that a new SYN has matched this flow. Clear the flag if the client still uses the old
-	 * connection: a new one cannot have sent more than HELLO_ROOM bytes yet.
+	 * FLOW_REOPENING means that the client has sent a new SYN from this flow's port. A new connection can have sent
+	 * at most HELLO_ROOM bytes so far. A larger offset thus shows that the old connection is still in use, so clear
+	 * the flag.
 	 *
-	 * Keep the flag on a closing flow, because the segment may just have been delayed.
+	 * If the old connection is closing, keep the flag, because this may just be a delayed segment.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -285,8 +286,10 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Backdates a half-open flow so that it times out now. The expiry timer then removes it and reports the failed
- * handshake. Each retransmitted SYN has extended the timeout, so waiting for it could delay a drain of the target.
+ * Makes a half-open flow time out now, by backdating it. The expiry timer then removes the flow and reports the failed
+ * handshake.
+ *
+ * Otherwise the flow could linger and delay a drain of its target, because each retransmitted SYN restarts the timeout.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

@@ -186,8 +186,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * Return true if Weir may have lowered its advertised MSS since this client's handshake. The client's MSS could
-	 * then be too large. The handshake's time is not stored, so use its maximum age: the sum of these timeouts.
+	 * If Weir lowered its MSS after the handshake with this client, the client still uses the larger MSS. Weir does
+	 * not store when that handshake happened. So assume the worst case, in which each stage of the connection took
+	 * its full timeout.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

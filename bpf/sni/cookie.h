@@ -83,8 +83,10 @@ static __always_inline __u32 cookie_hash(struct flow_key *key, __u32 epoch, __u8
 }
 
 /*
- * Returns the cache slot for a client's exact MSS, which does not fit in the cookie. The slot holds the cookie and the
- * MSS in one word, so it needs no lock. If a later SYN overwrites the slot, the connection just uses the rounded MSS.
+ * A SYN cookie has room only for a rounded MSS, so the exact MSS is cached. Returns this cookie's cache slot.
+ *
+ * A slot needs no lock, because it packs the cookie and the MSS into one word. If a later SYN overwrites the slot, the
+ * connection falls back to the rounded MSS.
  */
 static __always_inline __u64 *exact_mss_slot(__u32 cookie)
 {

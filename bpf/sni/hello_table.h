@@ -140,11 +140,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that marks an evicted connection for a reset. The slot holds the connection's SYN cookie, or 0 if
- * unused.
+ * Returns a pointer to the saved SYN cookie of an evicted connection. The value is 0 if no cookie is saved.
  *
- * A reset is needed only if the eviction discarded acknowledged bytes. The client will not resend them, so the
- * connection would hang. Weir therefore answers the client's next segment with an RST.
+ * Weir saves the cookie only if the eviction discards acknowledged bytes. The client will not resend those bytes, so
+ * the connection would hang. The cookie lets Weir recognize the client's next segment and answer with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {

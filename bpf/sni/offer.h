@@ -40,12 +40,10 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records "mss", the MSS in a target's SYN-ACK. Later clients are offered at most this MSS.
+ * Records the MSS from a target's SYN-ACK. Later clients are offered at most this MSS.
  *
- * The function ignores the value and returns false in two cases:
- * - The value is not below the Ethernet default.
- * - The value is not below the client's MSS. Some targets merely echo the client's MSS, so one client could otherwise
- *   lower the MSS for all clients.
+ * The MSS must be below both the Ethernet default and the client's MSS. If not, the function ignores it and returns
+ * false. Some targets merely echo the client's MSS, and one client must not be able to lower the MSS for all clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -64,12 +62,10 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records whether a target lacks SACK support. There are two cases:
+ * Remembers that a target declines SACK. Normally, this means that our SYN offered SACK and the SYN-ACK omits it.
  *
- * - Our SYN offered SACK. The target lacks support if its SYN-ACK has no SACK option.
- * - Our SYN did not offer SACK, because a target declined it earlier. The SYN-ACK then cannot show SACK support, so
- *   window scaling serves as a hint. While Linux uses SYN cookies, it declines both options. So if the target declines
- *   window scaling, assume that it still lacks SACK too.
+ * After that, our SYNs stop offering SACK, so we watch window scaling instead. Linux declines both options while it
+ * uses SYN cookies. As long as the target declines window scaling, we assume that it would decline SACK too.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

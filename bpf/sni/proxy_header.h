@@ -12,7 +12,7 @@
 #define PROXY_V1_SIGNATURE "PROXY "
 #define PROXY_V1_MAX_BYTES 107
 #define PROXY_V2_SIGNATURE "\r\n\r\n\0\r\nQUIT\n"
-#define PROXY_V2_FIXED_BYTES 16 /* the signature, the version and command, the family, and the length of the rest */
+#define PROXY_V2_FIXED_BYTES 16 /* signature (12), version/command (1), family (1), length (2) */
 
 enum proxy_header {
 	PROXY_HEADER_INVALID,

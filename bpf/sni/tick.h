@@ -13,10 +13,11 @@
 
 #include "sni/hello_table.h"
 
-#define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
+#define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 packets */
 /*
- * How many times Weir tries to trigger a connection's timeout handler, by injecting one empty TCP segment per second.
- * After that, Weir assumes that the listener or interface was removed, and abandons the connection.
+ * When a connection's timer expires, Weir injects an empty TCP segment to run the timeout handler. If the handler does
+ * not run, Weir tries again every second. After this many tries it abandons the connection, because the listener or
+ * interface has probably been removed.
  */
 #define WAKEUP_TRIES 5
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Describes the packets of a benchmark. One frame serves as the template for one or many flows. Optionally, each frame
- * is followed by its reply.
+ * Describes the traffic of a benchmark. The packets of all flows are generated from one template frame. A reply can
+ * follow each packet.
  */
 #ifndef WEIR_BENCH_PLAN_H
 #define WEIR_BENCH_PLAN_H
@@ -20,10 +20,13 @@
 enum pick {
 	PICK_SAME = 0,    /* always use flow 0 */
 	PICK_RANDOM = 1,   /* use a random flow from 0 to plan.mask */
-	PICK_SEQUENCE = 2, /* use the flows in order */
+	PICK_SEQUENCE = 2, /* cycle through all flows in order */
 };
 
-/* How driver.bpf.c uses the NAT source address and port that the benchmarked program assigns to each flow. */
+/*
+ * The benchmarked program gives each flow a NAT source address and port. driver.bpf.c can record them, and later send
+ * replies to them.
+ */
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
@@ -42,11 +45,14 @@ struct plan {
 	__u32 pick; /* enum pick */
 	__u32 program; /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
-	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
+	/*
+	 * The flow number of the last generated request. If replies are enabled and the top bit (PLAN_ANSWERS) is set,
+	 * the next frame is the reply to that request.
+	 */
 	__u32 client;
 	/*
-	 * The flow number of the last frame. The top bit (PLAN_ANSWERS) means that the frame's reply must still be
-	 * generated.
+	 * The number of the flow that sent the last request. If the top bit (PLAN_ANSWERS) is set, no reply to that
+	 * request has been generated yet.
 	 */
 	__u32 flow;
 	__u32 sources; /* enum sources */
@@ -109,9 +115,10 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the headers of the next frame into the packet buffer. This also undoes the changes that the measured program
- * made to the previous frame. "words" is the number of 64-bit words to write. It must be a constant that is large
- * enough to include the ports. Returns false if the packet is too short.
+ * Writes the next frame's headers over the previous frame, which the measured program may have changed. Returns false
+ * if the packet is too short.
+ *
+ * "words" is the number of 64-bit words to write. It must be a constant, and must cover the ports.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

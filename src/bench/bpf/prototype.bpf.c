@@ -190,8 +190,8 @@ static int age(void *map, const void *key, struct nat_entry *entry, const __u64 
 }
 
 /*
- * Sets each entry's last-seen time to a random point in the past second, to simulate steady traffic. For the reason,
- * see age_flows() in table.bpf.c.
+ * Gives each NAT entry a random idle time below one second, to simulate steady traffic. age_flows() in table.bpf.c
+ * explains why the benchmark needs this.
  */
 SEC("xdp.frags")
 int age_entries(struct xdp_md *context)

@@ -95,8 +95,8 @@ static __always_inline void begin(struct walk *walk)
 }
 
 /*
- * Adds a full NAT flow. Its source address and port are derived from the flow's number, so that the benchmark can
- * generate matching replies. Source address indices start at 1.
+ * Adds a full NAT flow. Derives the NAT source address and port from the flow's number, so that the benchmark can
+ * generate matching replies. flow.source is a 1-based index in the map "sources".
  */
 static __always_inline bool add_translated(struct flow_entry *entry, __u32 number)
 {
@@ -280,12 +280,10 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Gives the flows random idle times, to imitate steady traffic.
+ * Gives each flow a random idle time below 0.5 s, to imitate steady traffic.
  *
- * The data path updates a flow's timestamp at most once a second, so only some packets pay for that write. With equal
- * idle times, a short benchmark run would update either all timestamps or none.
- *
- * The idle times are below 0.5 s, so a run can take another 0.5 s before any flow has been idle for a full second.
+ * A packet updates its flow's timestamp only if the timestamp is at least a second old. So no update is due in the
+ * first 0.5 s of a benchmark run. After that, the updates are spread out instead of coming all at once.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

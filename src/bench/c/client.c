@@ -134,8 +134,8 @@ static void measure(int connections, double seconds)
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
 	/*
-	 * Let the pending handshakes finish, because their CPU time is already part of the measurement. Limit the wait,
-	 * so that a stalled handshake does not lower the measured rate much.
+	 * Wait for the pending handshakes: they have already used CPU time, so they must be counted too. Keep the wait
+	 * short, or one stalled handshake would distort the rate.
 	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,

@@ -16,9 +16,7 @@ static void listen_on(const char *port, int poll)
 	require(!setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) &&
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
-	/*
-	 * Register the listening socket. The last argument tells the event loop that it is not an accepted connection.
-	 */
+	/* Add the listening socket to epoll. Pass is_server = false, because that flag marks accepted connections. */
 	talk_new(listener, poll, NULL, false);
 }
 

@@ -50,8 +50,8 @@ int socket_new(void)
 }
 
 /*
- * Creates a TLS context. The kind RESUMED uses TLS 1.2, which resumes a session without a key exchange. TLS 1.3 would
- * perform a key exchange even on resumption.
+ * Creates a TLS context. The session resumption benchmark (RESUMED) uses TLS 1.2, because TLS 1.3 would perform a key
+ * exchange even when it resumes a session.
  */
 SSL_CTX *context_new(enum kind kind, bool is_server)
 {

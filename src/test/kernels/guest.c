@@ -79,7 +79,10 @@ static void print_log_end(void)
 	printf("%s\n", at);
 }
 
-/* Returns the descriptor of the existing map that an object must use in place of this map, or -1 if there is none. */
+/*
+ * The BPF objects share their maps. Returns the descriptor to reuse for this map, or -1 if no loaded object has the map
+ * yet.
+ */
 static int shared_map(const struct bpf_map *map)
 {
 	LIBBPF_OPTS(bpf_map_create_opts, options, .map_flags = BPF_F_MMAPABLE);
@@ -88,7 +91,10 @@ static int shared_map(const struct bpf_map *map)
 
 	if (!bpf_map__is_internal(map) && strcmp(bpf_map__name(map), "settings"))
 		return loaded ? bpf_map__fd(loaded) : -1;
-	/* The internal map .bss and the map "settings" must be one map; see bpf/abi/config_maps.h. */
+	/*
+	 * The BPF programs access the map "settings" as a global variable. So use the same kernel map for "settings"
+	 * and for .bss; see bpf/abi/config_maps.h.
+	 */
 	if (settings < 0)
 		settings = bpf_map_create(BPF_MAP_TYPE_ARRAY, "settings", sizeof(__u32), bpf_map__value_size(map), 1,
 					  &options);

@@ -275,8 +275,8 @@ class LauncherTest {
     }
 
     /**
-     * The error "No such file" means that the launcher has accepted the source tree's owner. It then fails to load its
-     * other scripts, which this test omits.
+     * The test copies the launcher without its helper scripts. So a launcher that gets past the ownership check fails
+     * with "No such file".
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

@@ -107,7 +107,8 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        // Expect two restarts. The first grants CAP_SYS_ADMIN to read the old BPF maps, and the second drops it again.
+        // The script restarts the service twice: first with CAP_SYS_ADMIN, so that Weir can read the old BPF maps, and
+        // then without it.
         assertThat(changes()).hasSize(2);
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
@@ -144,7 +145,7 @@ class MaintainerScriptsTest {
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
     void the_installer_does_not_start_the_systemd_unit_of_another_installation(String program, boolean starts)
             throws Exception {
-        // If this unit runs another copy of Weir, postinst must print a warning and must not start the unit.
+        // If ExecStart does not point to the packaged /usr/bin/weir, postinst must warn instead of starting the unit.
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();

@@ -76,7 +76,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** A comment may name a C file without its directory, and a Java class without ".java". */
+    /** Short names count too: a C file without its directory, or a Java class without ".java". */
     @Test
     void all_files_mentioned_in_comments_of_the_data_path_exist() throws IOException {
         try (Stream<Path> walk = Stream.concat(Files.walk(Path.of("bpf")), Files.walk(Path.of("src/main/java")))) {

@@ -23,7 +23,7 @@ public final class Program implements AutoCloseable {
         this.reader = Thread.ofVirtual().start(this::read);
     }
 
-    /** Starts the program, with an optional command before it, such as {@code nsenter}. */
+    /** Starts Weir. {@code prefix} is a wrapper command such as {@code nsenter}, and may be empty. */
     public static Program start(List<String> prefix, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.addAll(BuiltProgram.words(arguments));

@@ -55,7 +55,7 @@ interface ControlBenchmark {
      */
     OptionalDouble limit(String row, int size);
 
-    /** Returns the additional performance goals for one result row. They apply besides {@link #limit}. */
+    /** Returns any performance goals that a result row must meet in addition to {@link #limit}. */
     default List<Goal> goals(Row row, int size) {
         return List.of();
     }

@@ -56,7 +56,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // To check how the time scales, map each workload size to the results of the workload ten times smaller.
+        // Keep the results to check how the time scales. For example, the results for size 100 are stored under the key
+        // 1,000, as the baseline for that size.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -93,12 +94,11 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Runs the benchmark once on {@code checkout}, and adds the result to {@code rounds}. The run may fail, because an
-     * older build may not support this workload size.
+     * Runs the benchmark once on {@code checkout}, and adds the result to {@code rounds}. Tolerates a failure, because
+     * an older build may not support this workload size.
      *
-     * @return the error message of a failed run, or an empty string
-     * @throws IllegalStateException if the run fails and {@code checkout} is the baseline release, whose results the
-     *     performance goals need
+     * @return the error message, or an empty string on success
+     * @throws IllegalStateException if the baseline release fails. The performance goals depend on its results
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

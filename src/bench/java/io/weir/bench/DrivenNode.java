@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A running Weir node whose XDP program gets its packets from the packet generator, {@link Driver}. This class uses no
- * internal API to configure the node, so it also works with any other version of Weir that supports the requested
+ * A running Weir node that gets its packets from the XDP packet generator, {@link Driver}. The node is configured
+ * without internal APIs, so the benchmark can also run other Weir versions. They only need to support the requested
  * forwarding mode.
  */
 final class DrivenNode implements AutoCloseable {
@@ -140,8 +140,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The packet generator overwrites an address and a port in every frame, but this reply must keep its NAT
-            // port. So point the generator at the offsets 6 and 10, which lie in the unused source MAC address.
+            // The generator writes a client address and port into every frame, which would destroy this reply's NAT
+            // port. So make it write them into the unused source MAC address (offsets 6 and 10).
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -150,8 +150,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the SYN-ACK goes to a NAT source address. Put one into the template to set the IPv6 prefix,
-        // because the packet generator fills in only the last 32 bits.
+        // In full NAT, the SYN-ACK goes to a NAT source address. The packet generator sets only the last 32 bits of
+        // that address, so the packet template must already have the right IPv6 prefix.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -220,7 +220,10 @@ final class DrivenNode implements AutoCloseable {
         }
     }
 
-    /** Opens the UDP flows with the numbers from 0 to {@code flows - 1}, and answers their first datagrams. */
+    /**
+     * Establishes UDP flows 0 to {@code flows - 1}. Each flow gets a request, a reply (except with DSR), and a second
+     * request.
+     */
     void establishUdp(Addresses net, Frame datagram, int flows) throws Exception {
         Frame reply = Frame.udp(net, false, net.target(), Addresses.TARGET_PORT, Frame.BYTES);
         router.inside(Router.BALANCER, () -> {

@@ -33,7 +33,9 @@ final class Driver implements AutoCloseable {
         IGNORE,
         /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */
         RECORD,
-        /** Sends the frame to the address and port that {@link #RECORD} saved, instead of to the client. */
+        /**
+         * Sends the frame as a target's reply: its destination is the NAT address and port saved by {@link #RECORD}.
+         */
         REPLY
     }
 
@@ -134,8 +136,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                // driver.bpf.c saves a flow's translated source address only when it generates the next flow's packet.
-                // So one extra packet is needed to save the address of the last flow in the batch.
+                // Send one extra packet when recording NAT source addresses. driver.bpf.c lags one packet behind, and
+                // would otherwise miss the last flow's address.
                 nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }

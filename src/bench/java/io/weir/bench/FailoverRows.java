@@ -40,8 +40,8 @@ final class FailoverRows {
         }
 
         /**
-         * Returns an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. The scenario has
-         * no performance goals.
+         * Creates an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. It sets no limit
+         * on how long connections may stall or fail.
          */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);

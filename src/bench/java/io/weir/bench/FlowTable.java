@@ -126,10 +126,11 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Adds established flows whose last packet was at time {@code jiffies}.
+     * Adds established flows.
      *
-     * @param target the index of the first target
-     * @param targets the number of consecutive targets to spread the flows over, or 0 to use only the first
+     * @param target the target index of all flows; used only if {@code targets} is 0
+     * @param targets how many targets share the flows, starting at index 0
+     * @param jiffies the time of each flow's last packet
      * @param rest a callback that sets further fields of the flow record
      */
     void add(

@@ -44,7 +44,7 @@ final class Generator implements AutoCloseable {
         return BpfLink.xdp(object.program(program), Router.index(interfaceName), Xdp.Mode.NATIVE);
     }
 
-    /** Opens a frame source that drives the BPF program "generate", in the calling thread's network namespace. */
+    /** Opens a traffic source in this thread's network namespace. The BPF program "generate" fills in its frames. */
     FrameSource source() {
         return FrameSource.of(object.program("generate"), FRAME_BYTES);
     }

@@ -18,8 +18,8 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * The multiplier for the usual number of rounds. With many short rounds, background noise affects all
-     * configurations more evenly.
+     * This benchmark runs three times as many rounds as usual. Many short rounds spread background noise more evenly
+     * over the configurations.
      */
     private static final int ROUNDS_FACTOR = 3;
 

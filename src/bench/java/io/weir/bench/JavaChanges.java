@@ -100,8 +100,8 @@ final class JavaChanges {
     }
 
     /**
-     * Returns a variant of the large target list. {@code seed} determines the first target's weight and the last
-     * target's address. For example, seed 5 gives the address 172.20.8.5.
+     * Returns the large target list, with the last target's address changed to 172.20.8.{@code seed}. The first
+     * target's weight also depends on the seed.
      */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);

@@ -16,12 +16,11 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster on
- * this machine. Some performance goals have no competitor or earlier release to compare with, so they are multiples of
- * this latency.
+ * The latency of one read from main memory, measured by pointer chasing. It is the lower bound for a lookup in a large
+ * table. A benchmark uses it as the baseline if there is no competitor or earlier release to compare with.
  *
  * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
- *     virtual machine, which makes the goals too easy to meet
+ *     virtual machine, which makes the performance goals too easy to meet
  */
 record MemoryAccess(double nanos, boolean hugePages) {
 
@@ -61,10 +60,11 @@ record MemoryAccess(double nanos, boolean hugePages) {
     }
 
     /**
-     * Measures the latency of one read from a BPF array, in nanoseconds. The reads visit {@code records} cache lines,
-     * which are spread over the array like the flows in a flow table. The kernel gives BPF maps no huge pages.
+     * Measures the latency of one read from a BPF array, in nanoseconds. This includes TLB misses, because BPF maps do
+     * not use huge pages.
      *
-     * @param records a power of two
+     * @param records the number of cache lines to read; a power of two. They are spread over the array like the flows
+     *     in a flow table
      */
     static double inBpfArray(int bytes, int records) {
         int spacing = bytes / LINE_BYTES / records;

@@ -22,8 +22,8 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The sequence number offset and window scale for the benchmark's SNI-routed flows. They make Weir rescale each
-     * packet's TCP window, as a Linux target with its usual scale of 7 would.
+     * The sequence number offset and window scale of the benchmark's SNI-routed flows. The value 8 encodes Linux's
+     * usual window scale of 7. Weir offers clients a different scale, so it must convert the window in each reply.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
@@ -157,7 +157,7 @@ final class Packets implements Part {
         return new Driver.Step(frame, Router.index(Router.CLIENT_SIDE));
     }
 
-    /** The direction of an established connection's packets. */
+    /** The direction in which the benchmark sends packets on an established connection. */
     enum Way {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
@@ -255,8 +255,8 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // Above 1,024 flows, refresh the flows' timestamps before each run, as steady traffic would. Otherwise the
-        // measurement would include the data path's updates of timestamps older than a second.
+        // The data path rewrites a flow's timestamp if it is over a second old, which would distort the measurement. So
+        // with more than 1,024 flows, refresh the timestamps before each run, as steady traffic would.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. One server on
  * 127.0.0.0/8 answers for all targets.
  *
- * <p>A target's results should be exactly one second apart. Delays are measured relative to its least delayed result.
+ * <p>A target's results should be exactly one second apart. For example, results at 0.2 s, 1.5 s and 2.2 s count as 0,
+ * 300 and 0 ms late.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

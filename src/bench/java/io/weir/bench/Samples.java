@@ -29,8 +29,8 @@ record Samples(double... values) {
      * needs at least six samples. If there are fewer, all samples are returned.
      */
     Samples confidenceIntervalOfMedian() {
-        // Trim the sorted samples at both ends while the confidence stays at least 95%. Compute it from the binomial
-        // distribution, as in the sign test.
+        // Drop the lowest and highest samples in pairs, and stop before the confidence falls below 95%. The confidence
+        // comes from the binomial distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;
         int outside = 0;

@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * The factor by which the usual number of rounds is multiplied. This benchmark needs more samples, because the CPU
-     * time of a handshake is small compared with the noise on a shared machine.
+     * This benchmark runs five times the usual number of rounds. A handshake takes so little CPU time that noise on a
+     * shared machine would otherwise dominate the result.
      */
     private static final int ROUNDS_FACTOR = 5;
 

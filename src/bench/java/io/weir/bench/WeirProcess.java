@@ -9,7 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs {@code ./weir run} as a separate process in a network namespace. Closing it removes all its BPF objects. */
+/**
+ * Runs {@code ./weir run} as a separate process in a network namespace. {@link #close} removes all BPF objects of that
+ * process.
+ */
 final class WeirProcess implements AutoCloseable {
 
     private final Checkout checkout;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Converts the errors of the configuration's reader to errors of the admin API. */
+/** Converts configuration parser errors to admin API errors. */
 public final class ConfigCodec {
 
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");

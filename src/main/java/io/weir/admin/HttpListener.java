@@ -69,7 +69,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
         response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
-        // Set the header here, because Jetty would close the connection without announcing it.
+        // Tell the client that the connection will close. Jetty does not add this header by itself.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         response.write(true, ByteBuffer.wrap(body), callback);
     }

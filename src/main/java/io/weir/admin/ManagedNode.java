@@ -38,13 +38,13 @@ import java.util.stream.Stream;
 /**
  * The parts of the node that the admin API can read or change.
  *
- * @param notices subscribes to changes of targets, VIPs and peers; takes the size of the subscriber's queue
- * @param reload empty if the node has no configuration file
+ * @param notices creates a subscription to target, VIP and peer events, with the given queue size
+ * @param reload reloads the configuration file; empty if the node has no such file
  * @param vips the node's role in each VRRP instance
  * @param peerRoles the VRRP roles that a peer reports
  * @param obstacles host settings that block traffic, one line each; slow to compute
  * @param sources the source addresses that targets see
- * @param firstChecks a message while a starting node waits for its first health checks; otherwise empty
+ * @param firstChecks a status message if the node is still waiting for its first health checks
  */
 public record ManagedNode(
         Operations operations,
@@ -76,7 +76,7 @@ public record ManagedNode(
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Throws if the proxy is unknown. Call this first, so that this error takes precedence over errors in the body. */
+    /** Finds a proxy, or throws. Call this before parsing the request body, so an unknown proxy is reported first. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
@@ -135,9 +135,7 @@ public record ManagedNode(
         /** Empty unless {@code :revisions} is enabled. */
         Optional<? extends Revisions> revisions();
 
-        /**
-         * Compares this node's configuration with each peer's. A peer that does not report its own has an empty result.
-         */
+        /** Returns each peer's configuration differences. The Optional is empty if the peer sent no configuration. */
         Map<String, Optional<List<Change>>> toPeers();
 
         /** The differences from the node's configuration file; empty if the node has no file, or uses revisions. */

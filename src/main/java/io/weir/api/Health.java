@@ -29,7 +29,7 @@ public interface Health {
         return of(proxy).stream().allMatch(TargetHealth::isHealthy);
     }
 
-    /** All targets whose health prevents new connections. */
+    /** Returns all targets for which {@link TargetHealth#isHealthy} is false. */
     default List<TargetHealth> unhealthy() {
         return list().stream().filter(target -> !target.isHealthy()).toList();
     }

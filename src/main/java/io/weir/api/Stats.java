@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 public interface Stats {
 
     /**
-     * Totals over the flow table. Packets and bytes are counted only if statistics are enabled. The packet and byte
-     * counts include the traffic of closing connections. The byte counts include IP headers.
+     * Totals over the flow table. Traffic is counted only if statistics are enabled, and includes connections that are
+     * closing. Byte counts include IP headers.
      *
      * @param totalConnections the number of open connections
      * @param totalPacketsForward the packets from clients to targets
@@ -97,7 +97,7 @@ public interface Stats {
         return Map.of();
     }
 
-    /** Counts the packets that were dropped or handled specially since the data path was loaded, by reason. */
+    /** For each reason, counts the packets dropped or handled specially since the data path was loaded. */
     List<Verdict> verdicts();
 
     /**

@@ -31,9 +31,7 @@ public record TargetHealth(
         checkedBy = Set.copyOf(checkedBy);
     }
 
-    /**
-     * Whether the target counts as healthy. A target with status UNKNOWN does so only if this node has no check for it.
-     */
+    /** Whether the target is healthy. The status UNKNOWN counts as healthy if this node does not check the target. */
     public boolean isHealthy() {
         return forced.orElse(
                 status == HealthTrack.Status.HEALTHY || status == HealthTrack.Status.UNKNOWN && checks.isEmpty());

@@ -81,14 +81,14 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** If the systemd service uses this file, lists the problems that would keep the service from starting. */
+    /** Lists the problems that would keep the systemd service from starting. Empty if the service uses another file. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
-     * Lists the changes in a configuration file that the running node would refuse to reload.
+     * Lists the changes in a configuration file that the running node would refuse to reload. Returns an empty list if
+     * the file is neither the node's current file nor a replacement for it.
      *
-     * @param isReplacement true if the file is a draft of the node's next configuration. If false, the file is checked
-     *     only if it is the running node's own file
+     * @param isReplacement whether the file is meant to replace the node's current file
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 

@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** The maximum number of values in the JSON array of a {@link ShortConnection}, not counting the first element. */
+    /** A {@link ShortConnection} is a JSON array: a row index, followed by up to this many values. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

@@ -39,7 +39,7 @@ public final class Failures {
         }
     }
 
-    /** Returns FAILED for a temporary error, because systemd restarts the service after FAILED but not USAGE. */
+    /** Returns FAILED for a temporary error, so that systemd restarts Weir. It does not restart after USAGE. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

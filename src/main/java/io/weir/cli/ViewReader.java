@@ -80,7 +80,7 @@ public final class ViewReader {
             }
         }
 
-        /** Constructs the record, after reading each value that is still null from the JSON object. */
+        /** Fills the null elements of {@code values} from the JSON object, and then calls the record's constructor. */
         private Object create(Object[] values, JsonNode object) {
             for (int i = 0; i < values.length; i++) {
                 if (values[i] == null) {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Chooses the address that this node advertises to peers. The bind address is unsuitable if it is a wildcard. */
+/** Chooses the address that this node advertises to peers. A wildcard bind address cannot be advertised. */
 public final class AdvertisedAddress {
 
     private AdvertisedAddress() {}

@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Looks up which node last answered at this address, however long ago. Returns that node's advertised address. */
+    /** Returns the advertised address of the last node that answered at {@code dialed}, however long ago. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

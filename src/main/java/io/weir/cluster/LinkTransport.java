@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed address. It makes the scalecube library send its member list even when it knows no other node. */
+    /** A dummy seed address. Without it, scalecube would stop sending its member list when this node is alone. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -84,9 +84,9 @@ final class MembershipChanges implements ClusterMessageHandler {
             case LEAVE -> flows.left(event.node());
             case DEAD -> {
                 flows.dead(event.node(), membership.present());
-                links.forget(event.boot(), event.address()); // close the links, as a crashed peer cannot
+                links.forget(event.boot(), event.address()); // a crashed peer cannot close its links
             }
-            case SUSPECT, RECOVER, NAME_TAKEN -> {} // the links stay open, because a suspected node may be alive
+            case SUSPECT, RECOVER, NAME_TAKEN -> {} // keep the links open, because the peer may still be alive
         }
         log(event);
         events.tell(event);

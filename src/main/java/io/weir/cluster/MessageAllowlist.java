@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The list of classes that messages between nodes may contain. A message identifies each class by its position in the
- * list, even inside objects of the scalecube membership library. So no message can make a node load a class by name.
+ * The classes that messages between nodes may contain. For security, a message can never load a class by name. It
+ * refers to every class by an index in this list, even in the objects of the scalecube membership library.
  */
 final class MessageAllowlist {
 
@@ -139,7 +139,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether every int in the serialized form of {@code type} is a collection size. The reader limits such sizes. */
+    /** Whether this class serializes ints only as collection sizes. If so, the reader rejects oversized ints. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

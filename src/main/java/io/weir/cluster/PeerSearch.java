@@ -144,7 +144,7 @@ final class PeerSearch {
             this.since = nowNanos;
         }
 
-        /** Returns whether {@link #isRaised} has changed. */
+        /** Returns true if this call raised or cleared the alarm. */
         synchronized boolean update(boolean isAlone, long now) {
             if (isAlone && !alone) {
                 since = now;

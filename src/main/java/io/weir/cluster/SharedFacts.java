@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets a predicate that is true if a departed peer's flows still await takeover. Drains wait for such flows. */
+    /** Makes drains wait for a departed peer's flows. {@code held} tells whether they still need a new owner. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

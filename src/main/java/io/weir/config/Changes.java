@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing list as empty, so that each SNI route is reported as a separate change. A whole list of
-            // :source-routes stays one change, because API clients expect that.
+            // The whole :sni-routes list was added or removed. Report one change per route. Do not do this for
+            // :source-routes, where API clients expect a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =

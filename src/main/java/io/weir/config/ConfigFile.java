@@ -69,8 +69,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Loads the configuration that a running node has saved. The size limits are higher, because the file spells out
-     * all defaults. Skips any :allow and :deny files.
+     * Loads the configuration that a running node has saved, without reading its :allow and :deny files. A saved
+     * configuration includes all defaults, so it may exceed the usual size limits.
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));

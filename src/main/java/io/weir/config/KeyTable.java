@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 public final class KeyTable {
 
     /**
-     * Maps each table's heading to its configuration section. Any other section appears in the table of its enclosing
-     * section.
+     * The configuration sections that have their own table, by heading. Other sections, such as {@code :listen}, are
+     * listed in their parent's table.
      */
     private static final Map<String, Structure<?>> TABLES = tables();
 

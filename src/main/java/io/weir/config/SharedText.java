@@ -80,11 +80,11 @@ public final class SharedText {
     /**
      * Parses the cluster-wide part of a configuration, and adds this node's local settings.
      *
-     * <p>The text may name :allow and :deny files. If the text embeds a copy of such a file, that copy is used.
-     * Otherwise the file is taken from {@code known}, or else read from disk.
+     * <p>Looks for the content of each :allow or :deny file first in {@code text}, which may embed a copy, then in
+     * {@code known}, and then on disk.
      *
-     * @param own this node's settings; the text may repeat a local setting, but not change it
-     * @param lists the only directory that may hold :allow and :deny files, because {@code text} is untrusted
+     * @param own this node's local settings, which {@code text} must not contradict
+     * @param lists the only directory from which files may be read, because {@code text} is untrusted
      * @param known the files that are already loaded
      * @throws ConfigException if the text is invalid
      */

@@ -60,7 +60,7 @@ public final class TargetFile {
         }
     }
 
-    /** Resolves a path against the configuration file's directory. Without that file, uses the working directory. */
+    /** Resolves a path against the configuration file's directory if known, or else the working directory. */
     public static Path path(String location, Optional<Path> configuration) {
         return configuration
                 .map(file -> file.toAbsolutePath().normalize().resolveSibling(location))

@@ -34,7 +34,7 @@ final class TextPatch {
     /**
      * Applies a configuration change to the text.
      *
-     * @param before the parsed text, with its lists in their original order
+     * @param before the old configuration; its lists must be in the same order as in {@code text}
      * @param after the new configuration
      */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {

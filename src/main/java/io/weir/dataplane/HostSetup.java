@@ -136,8 +136,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables route_localnet if needed. The BPF programs must already be attached, to protect the loopback addresses
-     * from other hosts.
+     * Enables route_localnet if needed. Attach the BPF programs first: without them, this sysctl would expose the
+     * loopback addresses to other hosts.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

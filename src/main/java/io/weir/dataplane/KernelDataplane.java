@@ -296,7 +296,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return new CheckTable(objects.map(MapShape.CHECKS));
     }
 
-    /** Any thread may use the table until this object is closed. */
+    /** Returns the session persistence table. It is thread-safe, and valid until this object is closed. */
     public PersistenceTable persistence() {
         return new KernelPersistence(objects.map(MapShape.PERSISTENCE), loaded.jiffies(), commands::now);
     }

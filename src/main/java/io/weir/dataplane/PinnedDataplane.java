@@ -51,7 +51,7 @@ public final class PinnedDataplane implements AutoCloseable {
         });
     }
 
-    /** The result lists no attached interfaces if the data path is in another network namespace. */
+    /** Reads the installed configuration. Omits the interfaces if they are in another network namespace. */
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(record, TcHook.Kind.ofKernel());

@@ -64,7 +64,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether any listener translates between IPv4 and IPv6. If so, local targets need a NAT source address too. */
+    /** Whether any listener translates between IPv4 and IPv6. If so, even targets on this host need source NAT. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -76,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for every listener before
-     * {@link #startRouting}, which would otherwise clear source addresses that are in use.
+     * Gives local targets a NAT source address if the listener translates between IPv4 and IPv6. After a restart, call
+     * this for every listener first, or {@link #startRouting} will clear those addresses.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -118,7 +118,7 @@ final class SourceNat {
         }
     }
 
-    /** Finds the source address for each target, and enables route lookups that work with IP forwarding off. */
+    /** Finds each target's NAT source address. Also lets BPF programs look up routes even if ip_forward is 0. */
     synchronized void startRouting() {
         if (!isStarted) {
             targets.putAll(tables.targets().read());

@@ -62,7 +62,7 @@ public final class NoticeLog {
                 yield new Line(isOpen, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
             }
             case Notice.DrainNotice(var target, var status) -> drainLine(target, status);
-            // Log nothing for these notices. The class MembershipChanges logs member changes.
+            // Weight changes are not logged. Cluster membership is logged elsewhere, in MembershipChanges.
             case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, "");
             case Notice.VipNotice(var instance, var role, var previous) -> {
                 String text = "VRRP instance " + instance + " is " + role.word() + " here";

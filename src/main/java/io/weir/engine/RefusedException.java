@@ -67,12 +67,12 @@ public final class RefusedException extends RuntimeException {
         return proxy;
     }
 
-    /** The target that was passed to {@link #unknownTarget}; otherwise empty. */
+    /** The target that was not found. Empty unless {@link #unknownTarget} created this exception. */
     public Optional<Endpoint> target() {
         return target;
     }
 
-    /** Creates the exception for host names that do not resolve. The non-empty map has a message for each name. */
+    /** @param hosts maps each unresolved host name to its error message; must not be empty */
     public static RefusedException unresolved(Map<String, String> hosts) {
         RefusedException refused = new RefusedException(Reason.UNRESOLVED_NAME, String.join("; ", hosts.values()));
         refused.hosts = new LinkedHashMap<>(hosts);
@@ -90,7 +90,7 @@ public final class RefusedException extends RuntimeException {
         return refused;
     }
 
-    /** The time until the space that recent changes have freed can be reused; 0 if waiting would not help. */
+    /** How long to wait before retrying, as freed map space is not reusable at once; 0 if waiting cannot help. */
     public long retryAfterMs() {
         return retryAfterMs;
     }

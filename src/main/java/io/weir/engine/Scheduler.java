@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait for the running task by queuing an empty task behind it. Waiting in close() instead would pass an
-            // interrupt of this thread on to the task.
+            // Queue an empty task and join it, to wait for the running task. The executor's close() also waits, but it
+            // would interrupt the task if this thread were interrupted.
             CompletableFuture.runAsync(() -> {}, job.thread()).join();
             job.thread().close();
         }

@@ -184,8 +184,8 @@ public record Snapshot(
     }
 
     /**
-     * Compares the given proxies with this snapshot's, by object identity. A new snapshot reuses the objects if only
-     * counters have changed.
+     * Whether this snapshot holds the same ProxyStatus instances as {@code others}. Snapshots share these instances
+     * until something other than a counter changes.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         return proxies.size() == others.size()

@@ -13,17 +13,17 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for flows that both this node and the peer claim to own. The first delay is just over 2 s,
-     * because this node gives up a flow only after 2 s without packets.
+     * The retry timer for ownership conflicts, where both nodes claim a flow. This node gives up a flow only after 2 s
+     * without packets, so the first retry waits a little longer than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The hash buckets of the flows that both nodes claim to own. Buckets are numbered with this node's hash key. */
+    /** Marks each bucket that holds a flow claimed by both nodes. Uses this node's bucket numbers, not the peer's. */
     private BitSet contestedHere = new BitSet();
 
     /**
-     * A retry timer for requesting hash buckets. The interval doubles each time the same buckets fail again, and is
-     * reset when a different bucket fails.
+     * Exponential backoff for asking a peer to resend hash buckets of flows. The delay doubles while the same buckets
+     * are requested repeatedly. A new bucket resets the delay.
      */
     private static final class Backoff {
 

@@ -153,11 +153,11 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects, to find any that closed through that peer while it was
-     * disconnected.
+     * Probes idle TCP connections after a peer reconnects. While disconnected, the peer may have forwarded their FINs
+     * without telling this node.
      *
-     * <p>First waits until the peer has acknowledged all of this node's flows. Before that, the peer could forward a
-     * probe's reply without NAT, which would make the client send an RST.
+     * <p>The probes wait until the peer has acknowledged all of this node's flows. Otherwise the peer could forward a
+     * probe's reply without NAT, and the client would send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->

@@ -32,7 +32,7 @@ final class FlowFingerprintSet {
     private int size;
     private long generation;
 
-    /** Whether the set was empty at {@link #begin}, so that {@link #sweep} has nothing to look for. */
+    /** Whether the set was empty at {@link #begin}. If so, no entry is stale, and {@link #sweep} can skip its scan. */
     private boolean beganEmpty;
 
     private final int[] counts = new int[FlowFingerprint.BUCKETS];
@@ -80,7 +80,7 @@ final class FlowFingerprintSet {
         return slots.get(slot(fingerprint)) != 0;
     }
 
-    /** Whether the set has this flow, and the stored flow also has the same target and forwarding details. */
+    /** Whether the set has an exact match for the flow, including its target and forwarding details. */
     boolean containsAsIs(long fingerprint) {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
@@ -103,8 +103,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Marks the flows with these fingerprints, using one bit of heap per slot. A mark lasts until {@link #unflag}
-     * collects it, or until the flow is replaced or removed.
+     * Marks the flows with these fingerprints. Marks cost one bit of heap per slot. A flow loses its mark when it is
+     * replaced or removed, or when {@link #unflag} clears the mark.
      */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
@@ -163,8 +163,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Removes stale flows from the given buckets, and returns how many. A flow is stale if it was last put before
-     * {@link #begin}.
+     * Removes stale flows from the given buckets, and returns their count. A flow is stale if it has not been added or
+     * refreshed since {@link #begin}.
      */
     int sweep(BitSet buckets) {
         if (beganEmpty) {

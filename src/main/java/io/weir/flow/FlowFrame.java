@@ -23,7 +23,7 @@ sealed interface FlowFrame {
         }
     }
 
-    /** Sent by the node that stores the replicas. */
+    /** A frame that the receiver of a replication stream sends back to the owner of the flows. */
     sealed interface Answer extends FlowFrame {}
 
     /**

@@ -70,7 +70,7 @@ record FlowOwners(
         return index.contains(flow);
     }
 
-    /** A disconnected peer is assumed to support every kind of flow. */
+    /** Returns the newest flow kind that a peer supports. Assumes that a disconnected peer supports all kinds. */
     FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.link.holds();

@@ -7,16 +7,15 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Receives the flows of one peer and applies them to {@link ReplicatedFlows}. Times are in nanoseconds, and no
- * method blocks. The received frames drive this state machine, in which AGAIN is a request for a new stream:
- *
+ * Receives one peer's flows and stores them in {@link ReplicatedFlows}. No method blocks, and times are in
+ * nanoseconds. Each arrow below is a received frame:
  * <pre>
- * LOST  ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
- * LIVE  ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE
- * any   ── HELLO ──▶ HELLO_RECEIVED
- * any   ── SILENCE ──▶ SILENT, where every frame except HELLO and SILENCE is answered with AGAIN
- * any   ── a frame is missing, malformed or unexpected, or a repair's checksum is wrong ──▶ LOST, sends AGAIN
+ * any state ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
+ * LIVE      ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE
+ * any state ── SILENCE ──▶ SILENT
  * </pre>
+ * After a missing, malformed or unexpected frame, or a repair with a wrong checksum, the receiver enters LOST
+ * and requests a new stream. In SILENT, any frame except HELLO and SILENCE triggers the same request.
  */
 final class IncomingStream {
 
@@ -91,13 +90,13 @@ final class IncomingStream {
         asking = false;
     }
 
-    /** Asks the peer for checksums of its flows. The stream counts as out of sync until they arrive and match. */
+    /** Requests the peer's flow checksums. The replicated flows count as out of sync until the checksums match. */
     void compareNow() {
         if (state == State.SILENT) {
             return;
         }
         checksumMatches = false;
-        // Only a LIVE stream needs the request. Any other stream gets a checksum after its next transfer.
+        // Request checksums only in the LIVE state. Otherwise the peer sends them anyway, after its next transfer.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -110,7 +109,7 @@ final class IncomingStream {
         } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
         } else if (state == State.LOST || state == State.SILENT) {
-            // No stream is active, so request one. A SILENT peer had disabled replication, but may have re-enabled it.
+            // Request a new stream. Even if the peer disabled replication (SILENT), it is now sending again.
             sendRestartRequest(frame.stream(), now);
         } else if (frame.stream() == stream) {
             apply(frame, now);

@@ -59,8 +59,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // Redistribute the flows of a node that left earlier. The node that just died may not have taken over
-                // its share of those flows.
+                // The node "other" left earlier, and "owner" may have died before taking over its share of that node's
+                // flows. So distribute those flows again.
                 claim(other, survivors);
             }
         });

@@ -114,9 +114,7 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /**
-         * Counts the flows opened since this process started. Only kinds of flows that the peer supports are counted.
-         */
+        /** Counts the flows opened since this process started, except those that the peer does not support. */
         long openings() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

@@ -27,22 +27,22 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * If this node and the peer both own a flow, this node gives it up once it has been idle this much longer here than
-     * on the peer. Idle times are in whole seconds. The comparison is repeated at growing intervals.
+     * If two nodes own a flow, they compare its idle times (in whole seconds) at growing intervals. This node gives up
+     * the flow if the local idle time exceeds the peer's by this margin.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * After the replica table has overflowed, the missing flows are requested again once 1/16 of the table is free.
-     * Asking sooner would be wasteful, because the peer resends whole hash buckets.
+     * If replicas did not fit into the table, this node waits until 1/16 of it is free before requesting them again. An
+     * earlier request would be wasteful, because the peer resends whole hash buckets.
      */
     private static final int FREE_PART = 16;
 
     /**
-     * The limit on tracked flows per peer, as a multiple of the replica table's capacity. A peer that exceeds it counts
-     * as out of sync until the tracked flows fall to 15/16 of the limit. The missing flows are then requested.
+     * Limits the flow hashes kept per peer to twice the replica table's capacity. After an overflow, this node is out
+     * of sync with the peer. It requests the missing flows once 1/16 of the space for hashes is free again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -165,7 +165,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks the peer to resend a flow, in case its replica here was overwritten by another peer's flow. */
+    /** Asks this peer to resend its version of a flow. Another peer's version may have overwritten the replica. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -269,8 +269,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Given the index of a close event, applies the same flow's preceding FIN or RST update. {@link #apply} uses only
-     * each flow's last event, and so would leave this node's own copy of the flow open.
+     * Applies the FIN or RST update that came before the close event at {@code index}. {@link #apply} skips all but a
+     * flow's last event, but this node needs that update to close its own copy of the flow.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -316,7 +316,7 @@ final class ReplicatedFlows {
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
+            owners.requestFromOthers(owner, flow); // another peer may have a flow with the same key
             return false;
         }
         List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
@@ -343,8 +343,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // result.kept() holds flows that both nodes claim to own. Schedule a retry to settle the ownership. A retry is
-        // useful only if the peer can give the flow up, which requires storing it as a replica.
+        // Both nodes claim to own the flows in result.kept(), so schedule a retry to settle the conflict. Skip flows
+        // that the peer cannot store as replicas, because the peer can never hand those over.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

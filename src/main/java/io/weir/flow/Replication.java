@@ -4,7 +4,7 @@ import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.Set;
 
-/** Receives link states, peers' frames and membership changes, from any thread. Only {@link #frame} can block. */
+/** Receives cluster events for flow replication. Any thread may call these methods. Only {@link #frame} can block. */
 public interface Replication {
 
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */

@@ -8,17 +8,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The status of flow replication.
+ * The status of flow replication. A replica is this node's copy of a peer's flow.
  *
- * @param peers the connected peers, and absent peers whose flows are still replicated here
+ * @param peers the connected peers, and disconnected peers that still have replicas here
  * @param inSync whether this node has all flows of all connected peers
  * @param own the number of flows that this node owns and sends to its peers; zero if it has no peer
- * @param shadows the number of peers' flows that are replicated here
- * @param capacity the maximum number of peers' flows that can be replicated here
+ * @param shadows the number of replicas
+ * @param capacity the maximum number of replicas
  * @param unprotected the number of this node's flows that no live peer has acknowledged yet
- * @param lagMedian the median time from a data path event until a peer has applied it; zero without events in the last
+ * @param lagMedian the median delay until a peer applies a data path event; zero if there was no event in the last
  *     minute
- * @param lag99 the 99th percentile of that time
+ * @param lag99 the 99th percentile of that delay
  * @param malformed the number of malformed frames
  * @param otherVersion the number of frames that were dropped because of an unknown version
  */

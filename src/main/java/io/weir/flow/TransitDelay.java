@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * A network delay below this limit is ignored, because adding it to a flow's age would copy the flow record. The
-     * data path tolerates an error of 500 ms in ages.
+     * Shorter delays are not added to a flow's age, which saves allocating a new flow record. This is safe, because the
+     * data path tolerates ages that are off by 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -10,16 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Transfers idle TCP connections to the node that their VIP has moved to, so that its limits and admin commands cover
- * them. Active connections move by themselves with their next packet.
+ * Moves idle TCP connections to the new node when a VIP fails over. Otherwise that node's limits and admin commands
+ * would miss them. Active connections move by themselves with their next packet.
  *
- * <p>A node that gains an address takes over the flows to that address. A node that loses an address sends TCP probes
- * on its idle connections. The replies reach the new node, which then takes over the flows. The probes also work if
- * only a floating gateway address moves.
+ * <p>The new node takes over the flows to the VIP. In addition, the old node sends TCP probes on its idle connections.
+ * The replies reach the new node, and make it take over those flows. The probes also work if only a floating gateway
+ * address moves.
  *
- * <p>In a cloud, traffic still reaches the old node for seconds after the address has moved. That node receives the
- * probes' replies, and keeps the flows or takes them back. So the new node repeats the takeover and sends its own
- * probes once the traffic is rerouted; see {@link #routed}.
+ * <p>In a cloud, rerouting takes seconds. Until then, the replies reach the old node, which keeps the flows or takes
+ * them back. So after the rerouting, the new node repeats the takeover and sends its own probes; see {@link #routed}.
  */
 final class VipMoves {
 

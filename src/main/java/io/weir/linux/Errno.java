@@ -2,7 +2,7 @@ package io.weir.linux;
 
 import java.util.Map;
 
-/** A positive kernel error number, its name from errno.h, and advice (possibly empty) for a failed bpf(2) call. */
+/** A kernel error from errno.h. The number is positive. The advice is for failed bpf(2) calls and may be empty. */
 public record Errno(int number, String name, Category category, String advice) {
 
     public enum Category {

@@ -35,9 +35,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /**
-     * The extra values attached to this list. The key of each is its default value, such as {@code CheckOptions.NONE}.
-     */
+    /** The attached values. Each is stored under a key such as {@code CheckOptions.NONE}, which is also its default. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -73,7 +71,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // safe: each value in the map has the same type as its key
+    @SuppressWarnings("unchecked") // safe: the value stored under defaultValue is always of type N
     public static <N> N note(List<?> list, N defaultValue) {
         return list instanceof AnnotatedList<?> annotated
                 ? (N) annotated.notes.getOrDefault(defaultValue, defaultValue)

@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports link-local targets that differ only in their interface. If {@code :reply-interfaces} is set, also reports
-     * a link-local target if Weir is not attached to its interface, because Weir would miss the target's replies.
+     * Reports two errors in link-local targets. First, two targets differ only in their interface. Second, {@code
+     * :reply-interfaces} leaves a target's interface unattached, so Weir would miss the replies.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

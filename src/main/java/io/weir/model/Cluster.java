@@ -84,7 +84,7 @@ public record Cluster(
      * @param pingInterval the time between two pings
      * @param pingTimeout the timeout of one ping, at most the interval
      * @param indirectPings how many peers are asked to ping an unresponsive peer before it is suspected
-     * @param suspicionMultiplier N, where a suspected peer is declared dead after N × log2(members) ping intervals
+     * @param suspicionMultiplier a suspected peer is declared dead after (this value × log2(members)) ping intervals
      */
     public record Detection(Duration pingInterval, Duration pingTimeout, int indirectPings, int suspicionMultiplier) {
         public static final Detection DEFAULT = new Detection(Duration.ofSeconds(1), Duration.ofMillis(500), 3, 3);

@@ -21,7 +21,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         return encapsulation != Encapsulation.NONE;
     }
 
-    /** Returns an error message for each setting of a DSR proxy that cannot work with direct server return. */
+    /** Checks a proxy that uses direct server return. Returns one error message per incompatible setting. */
     public static List<String> obstacles(Proxy proxy) {
         if (proxy.directReturn().isEmpty()) {
             return List.of();

@@ -13,8 +13,8 @@ public record Group(List<Target> targets) {
     public static final int MAX_TARGETS = 1024;
 
     /**
-     * In groups up to this size, weights may be meant as percentages. So Weir warns if their sum is close to 100 but
-     * not exactly 100.
+     * Weir warns if a group's weights look like mistyped percentages, for example 50 and 45. It checks only groups with
+     * at most this many targets.
      */
     public static final int MAX_PERCENT_TARGETS = 8;
 

@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. If {@code codes} is an {@link AnnotatedList}, the options
-     * attached to that list also replace this check's {@link #options()}.
+     * Returns a copy that expects these HTTP status codes. A plain list leaves {@link #options()} unchanged. An {@link
+     * AnnotatedList} carries its own options, and the copy uses those instead.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

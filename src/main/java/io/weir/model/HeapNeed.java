@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The extra heap bytes for a target that defines its own health check. A reload holds each such check as text. */
+    /** The extra heap bytes for a target with its own health check, including the check's text during a reload. */
     private static final long OWN_CHECK = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
@@ -95,7 +95,7 @@ public final class HeapNeed {
         return configBytes(group) + group.targets().size() * proxyTarget(true); // assume that all are health-checked
     }
 
-    /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
+    /** Returns an error message if the heap is too small for the configuration plus {@code more} extra bytes. */
     public static Optional<String> shortage(Desired desired, long more, long limit) {
         long need = of(desired) + more;
         return need <= limit
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates a check's heap use: a base cost, 10 bytes per path character, and 40 bytes per HTTP status. */
+    /** Estimates a health check's heap use. Each path character costs 10 bytes, and each status code costs 40. */
     private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

@@ -39,7 +39,7 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before returns the last valid version of a proxy, so that its unchanged parts are checked only for
+     * @param before looks up a proxy's last valid version. Unchanged parts are not validated again, except for
      *     conflicts with other proxies
      */
     public static void check(
@@ -202,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. For speed, targets are compared as text only if the group has host names. */
+    /** Whether a target occurs twice. Groups with host names need a text comparison; others skip it for speed. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());

@@ -159,7 +159,7 @@ public record Settings(
         return AnnotatedList.note(control.cluster().seeds(), Hidden.NONE);
     }
 
-    /** Returns the default source NAT addresses of proxies. If the list is empty, Weir chooses the addresses. */
+    /** Returns the source NAT addresses that proxies use by default. If the list is empty, Weir chooses them. */
     public List<IpAddress> sourceAddresses() {
         return hidden().sourceAddresses();
     }

@@ -157,8 +157,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Ignores changed checksums, which only mean
-     * that an access list file was edited.
+     * Requests a reload if the configuration file was edited during startup. Edits to access list files do not count.
+     * They show up as changes whose path ends in ".checksum".
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

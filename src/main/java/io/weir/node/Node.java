@@ -213,7 +213,7 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // Register the cluster a second time so that it closes early: resources close in reverse order.
+            // Resources close in reverse order. The cluster must close early, so add it to the list again.
             resources.add(cluster, ClusterService::close);
         });
 

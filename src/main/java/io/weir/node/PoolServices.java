@@ -19,7 +19,7 @@ final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** The interval between scans for expired session persistence entries. Applies only while persistence is unused. */
+    /** If no proxy uses the session persistence table, leftover entries are checked for expiry at this interval. */
     private static final long IDLE_ROUND_MS = 60_000;
 
     /** The minimum pause after a scan of the persistence table, as a multiple of the scan's duration. */

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
  * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
  * targets are available.
  *
- * <p>With {@code :failback false}, a target that has failed over stays idle after it recovers. Such targets are used
- * only if no other backup is available. Among them, primary targets are preferred.
+ * <p>With {@code :failback false}, a target that was replaced by a backup stays idle after it recovers. The order of
+ * preference is then: primaries, backups, replaced primaries, replaced backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -31,9 +31,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. It still is if only a peer reports a failure, or if its first check is
-         * pending. Otherwise a false alarm could move traffic to a backup, and with {@code :failback false} it would
-         * stay there.
+         * Whether the target is available. Ignores an "unhealthy" status that comes only from a peer or from a pending
+         * first check. A false alarm would move traffic to a backup, and {@code :failback false} would keep it there.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -54,7 +53,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the targets that step in if too few primaries are available. Failing targets are the last resort. */
+    /** Selects the backups to use if too few primaries are up. If no target is up, failed targets qualify too. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

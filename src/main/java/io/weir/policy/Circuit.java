@@ -52,7 +52,7 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal number of connections per sliding window, measured when the circuit opened
+     * @param usual the target's normal load: its connection count in the sliding window before the circuit opened
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 

@@ -109,8 +109,8 @@ public sealed interface Drain {
     }
 
     /**
-     * Whether Weir started this drain itself after the target failed, to enforce {@code :failback false}. Such a drain
-     * never times out.
+     * Whether this is an automatic drain. With {@code :failback false}, Weir drains a failed target, so that traffic
+     * does not return when the target recovers. Such a drain never times out.
      */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();

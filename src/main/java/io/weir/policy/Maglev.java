@@ -146,8 +146,8 @@ public final class Maglev {
         }
 
         /**
-         * A faster {@link #nextFree} for a nearly full table. For each free slot, computes how many probes would reach
-         * it: {@code (slot - next) / skip}, modulo the table size. Returns the slot that needs the fewest probes.
+         * A faster {@link #nextFree} for a nearly full table. Instead of probing, it computes the number of steps to
+         * each free slot, and takes the nearest. Steps = {@code (slot - next) / skip}, modulo the table size.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {
@@ -179,8 +179,8 @@ public final class Maglev {
         }
 
         /**
-         * Returns the multiplicative inverse of {@code number} modulo {@code prime}. From {@code p = (p / n) * n + p %
-         * n} follows {@code inverse(n) = -(p / n) * inverse(p % n)}, modulo p.
+         * Returns the modular inverse of a number n for a prime p. The recursion rearranges the identity {@code p = (p
+         * / n) * n + p % n}, taken modulo p.
          */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;

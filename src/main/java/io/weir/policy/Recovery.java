@@ -13,7 +13,7 @@ public final class Recovery {
 
     private Recovery() {}
 
-    /** @param step how long each 25 % step lasts; zero gives the full weight at once */
+    /** @param step the time between two weight increases of 25 %; zero disables slow start */
     public static int percent(long since, Duration step, long now) {
         return 100 * stage(since, step, now) / STEPS;
     }

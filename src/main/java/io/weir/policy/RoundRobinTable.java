@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 /** Builds the round-robin table, in which each target has evenly spaced slots in proportion to its weight. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. Each target needs 2 entries in the group's target list, and that
-     * list gets only 1 entry per 16 table slots (see {@code bpf/select/members.h}).
+     * The minimum number of table slots per target. The group's target list has size {@code slots / 16}, and needs 2
+     * entries per target (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -67,8 +67,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Returns each target's phase: its start offset as a fraction of its round robin period. Targets with equal weights
-     * get different phases, such as 0.25 and 0.75, so that they alternate.
+     * Staggers targets of equal weight, so that they alternate. Returns an offset for each target, as a fraction of the
+     * distance between its slots. For example, two equal targets get 0.25 and 0.75.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

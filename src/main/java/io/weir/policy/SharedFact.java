@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if a "healthy" result is only provisional, for example because the sender stopped checking
-     *     the target. Any node whose own check is failing then sends "unhealthy" again.
+     * @param upheld whether a "healthy" result is definite. It is false, for example, if the sender stopped checking
+     *     the target. In that case, any node whose own check fails will override the result.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {

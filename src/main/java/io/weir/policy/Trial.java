@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** The minimum weight factor while a circuit is half-open. With less, the target might get no Maglev slot. */
+    /** A half-open target keeps at least 1 % of its weight. With less, it might get no slot in the Maglev table. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;

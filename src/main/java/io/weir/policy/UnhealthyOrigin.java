@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Why a target is presumed unhealthy although this node's own checks have not failed. Such a target gets new
- * connections only if its group has no healthy target left.
+ * The reason for suspecting a target whose failure this node has not confirmed. A suspect target gets new connections
+ * only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** The target is either healthy or confirmed as unhealthy. */
+    /** The target's health is not in doubt: it is healthy, or its failure is confirmed. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -20,8 +20,8 @@ public enum UnhealthyOrigin {
      * If a group has no healthy target, re-enables the targets whose failure this node has not confirmed.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget if {@link WhenNoTarget#REJECT}, unchecked targets stay disabled, because they might have the
-     *     wrong role, such as a database replica
+     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets stay disabled. An unchecked database, for
+     *     example, could be a replica instead of the primary
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

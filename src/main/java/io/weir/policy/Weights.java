@@ -65,7 +65,7 @@ public final class Weights {
         }
 
         /**
-         * All targets have failed, so the configured weights apply. The field holds the cause of this target's failure.
+         * All targets have failed, so Weir falls back to the configured weights. {@code own} is why this target failed.
          */
         record AllFailed(Cause own) implements Reason {
             @Override
@@ -118,12 +118,9 @@ public final class Weights {
      * breaker and least connections each scale a target's share. Rounding uses the largest remainder method, and the
      * earlier target wins a tie.
      *
-     * <p>If every target is excluded, the configured weights apply as a last resort, because a target that may fail is
-     * better than none. They also apply if the only targets left have half-open circuits. Otherwise those targets would
-     * get all the traffic while they are still on trial.
-     *
-     * <p>The last resort never uses targets that are drained, administratively down, unresolved or without an
-     * interface.
+     * <p>If every target is excluded or half-open, this method falls back to the configured weights. A target that may
+     * fail is better than none, and half-open targets must not get all the traffic. The fallback still omits targets
+     * that are drained, administratively down, unresolved or without an interface.
      *
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target always gets 0. If no target is left,
      *     clients are then rejected and can try elsewhere
@@ -159,9 +156,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights to add up to about {@code whole}. In a small group with a total below 100, each weight is
-     * rounded separately, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives {@code [2 2]},
-     * not {@code [2 1]}.
+     * Scales the weights so that they add up to {@code whole}. If {@code whole} is below 100 and the group is small,
+     * the sum may be inexact, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives {@code [2
+     * 2]}, not {@code [2 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

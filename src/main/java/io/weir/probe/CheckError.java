@@ -8,7 +8,7 @@ public enum CheckError {
     CONNECTION_REFUSED,
     /** The connection was established, but reset before the response. */
     CONNECTION_RESET,
-    /** The connection was established, but closed normally before the response. */
+    /** The target accepted the connection, but then closed it (FIN) without responding. */
     CONNECTION_CLOSED,
     TIMEOUT,
     /** "No route to host": a route exists, but the router or the target does not answer, for example to ARP. */

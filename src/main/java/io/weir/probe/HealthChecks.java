@@ -15,7 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 
-/** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
+/** Runs individual health checks. Each check gets its own virtual thread and an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
     /** If a check through the VIP fails, Weir also connects to the target directly, with this timeout. */

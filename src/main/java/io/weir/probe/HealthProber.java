@@ -111,8 +111,8 @@ public final class HealthProber implements AutoCloseable {
         }
 
         /**
-         * If this host's link returns during a check, the check goes unanswered and seems to be the target's fault.
-         * The link event can arrive too late to set {@link #hasRouteChanged}.
+         * Whether a failed check may have started while this host's link was still down. Such a failure is not the
+         * target's fault. {@link #hasRouteChanged} can miss this case, because the link-up event may arrive late.
          */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY
@@ -137,12 +137,11 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Sets the targets to check. Existing targets keep their status. Their schedule changes only if their interval
-     * does.
+     * Sets the targets to check. An existing target keeps its status, and is rescheduled only if its interval changes.
      *
      * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns the initial status of a new target, for example its status before a restart. If that status
-     *     is healthy or unhealthy, the usual thresholds apply to changing it
+     * @param known returns a new target's initial status, such as its status before a restart. If that is UNKNOWN, the
+     *     first check decides. Otherwise the healthy and unhealthy thresholds apply
      */
     public synchronized void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -267,7 +266,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             begin(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // so that the check is repeated only once
+            entry.last = Optional.of(result); // storing the result prevents a second retry
             begin(target);
         } else {
             entry.last = Optional.of(result);

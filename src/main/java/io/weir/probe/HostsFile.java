@@ -25,7 +25,7 @@ final class HostsFile {
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Caches lookup results. The whole file is not cached, as an ad blocker can add hundreds of thousands of names. */
+    /** Caches only the names that were looked up. An ad blocker can add hundreds of thousands of names to the file. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {

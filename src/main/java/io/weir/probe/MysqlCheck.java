@@ -35,7 +35,7 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** Limits the number of packets in a MySQL login, while leaving room for several authentication methods. */
+    /** The highest packet number that the check sends in a login. It allows for several authentication methods. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

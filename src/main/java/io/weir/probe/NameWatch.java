@@ -124,9 +124,9 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Saves the results of the caller's own DNS lookups in the cache file.
+     * Saves DNS results in the cache file. The caller has already done the lookups.
      *
-     * @param names maps each name to its current addresses. For an empty list, the cached addresses are kept
+     * @param names maps each host name to its addresses. A name with an empty list keeps its cached addresses
      */
     public synchronized void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
@@ -139,7 +139,7 @@ public final class NameWatch implements AutoCloseable {
         }
     }
 
-    /** The last known addresses of a host name that was passed to {@link #keep}; empty for any other name. */
+    /** Returns the addresses that {@link #keep} has cached for this host name, or an empty list. */
     public synchronized List<IpAddress> kept(String host) {
         return kept.getOrDefault(host, List.of());
     }

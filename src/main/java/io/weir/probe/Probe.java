@@ -41,9 +41,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a copy of this probe that uses the proxy's PROXY protocol and direct server return settings. A check
-     * ignores those settings if the proxy does not forward to the check's port, which probably belongs to another
-     * service.
+     * Returns a copy of this probe with the proxy's PROXY protocol and direct server return settings. Network checks
+     * use these settings only on ports that the proxy forwards to. Any other port probably belongs to another service.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());

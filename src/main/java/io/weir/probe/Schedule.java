@@ -86,7 +86,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run, and skips missed runs. The new time is in the future, whatever the jitter. */
+    /** Schedules a task's next run, skipping any missed runs. Jitter never moves the next run into the past. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.dueWithoutJitter, entry.interval) + 1);

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs a thread that starts each task of a {@link Schedule} when it is due. That thread locks the owner's monitor,
- * and the owner must hold the same monitor when it calls the runner.
+ * Starts the tasks of a {@link Schedule} on a background thread when they are due. The thread synchronizes on the
+ * object {@code owner}, and all callers must do the same.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 

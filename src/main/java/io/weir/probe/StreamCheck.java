@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
 
-/** The checks {@code :type :tcp} and {@code :tls}, which connect and run any configured send and expect steps. */
+/** A TCP or TLS health check. It connects, and can then send configured data and check the response. */
 record StreamCheck() implements Check {
 
-    /** How long to wait for a MySQL greeting after sending the PROXY header, in case the target is a MySQL server. */
+    /** After sending a PROXY header, the check waits this long to see if the target sends a MySQL greeting. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override

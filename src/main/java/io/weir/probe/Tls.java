@@ -43,7 +43,7 @@ final class Tls {
         }
     }
 
-    /** Performs the TLS handshake. A verified certificate must match the check's host name or address. */
+    /** Performs the TLS handshake. With {@code :verify-tls}, the certificate must match the host name or address. */
     SSLSocket handshake(Socket socket, Probe probe) throws IOException {
         boolean verify = probe.check().verifyTls();
         String peer = probe.tlsPeer();

@@ -39,7 +39,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long the warning about dropped log lines lasts. This is long enough for a metrics scrape to see it. */
+    /** After log lines are dropped, a warning stays active this long, so that a metrics scrape can see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> ended;
@@ -99,7 +99,7 @@ final class AccessLogWriter implements AutoCloseable {
         return ended.lost() + failedAttempts.lost() + abandoned;
     }
 
-    /** An error message while the file cannot be written, and for a minute after a buffer overflow. */
+    /** Returns an error message if the file cannot be written, or if the buffer overflowed in the last minute. */
     Optional<String> problem(long nowNanos) {
         Optional<String> overflow = lostRecently(nowNanos)
                 ? Optional.of("connections end faster than their lines are written: use a faster disk, or raise"

@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The longest wait for events. During an upgrade, old BPF programs write events without waking the reader. */
+    /** The reader polls at least this often, because the old BPF programs do not wake it during an upgrade. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -161,9 +161,9 @@ public final class FlowStream implements AutoCloseable {
      * The data path's request to send keepalive probes to both ends of a TCP connection. See {@code bpf/flow/probe.h}.
      *
      * @param source the client address and port as the target sees them
-     * @param target the target's address; empty if the target is no longer known, and in direct server return, where
-     *     the target's socket uses the VIP
-     * @param isDeleted whether this node has deleted the connection, so that both ends must be reset
+     * @param target the target's address, if it is still known. Always empty in direct server return, because the
+     *     target's socket uses the VIP
+     * @param isDeleted whether this node has deleted the connection. If so, both ends must be reset
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

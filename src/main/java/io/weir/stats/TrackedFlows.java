@@ -13,9 +13,9 @@ public interface TrackedFlows {
     /**
      * A flow, with its proxy ID and target index in the data path.
      *
-     * @param flow includes packet and byte counts only on request, and only if statistics are enabled
-     * @param silent true if the flow has timed out and is hidden from connection lists; never true for an open TCP
-     *     connection
+     * @param flow the connection. It has traffic counts only if they were requested and statistics are enabled
+     * @param silent whether the flow has timed out and is hidden from connection lists. An open TCP connection is never
+     *     silent
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 

@@ -241,8 +241,8 @@ public final class Rig implements AutoCloseable {
     }
 
     /**
-     * A fake reloader. A reload from the file only reports one fixed change. A configuration from an API request is
-     * really applied.
+     * A fake reloader. {@code file()} changes nothing and returns a fixed result. {@code sent()} really applies the
+     * configuration from an API request.
      */
     private final class Reloading implements ManagedNode.Reload {
 

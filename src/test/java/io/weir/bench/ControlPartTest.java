@@ -22,8 +22,8 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // The arguments are the number of rounds (3), and then the times in running order: current, release; release,
-        // current; current, release.
+        // Simulate 3 rounds, in which the versions take turns to run first. The current version's times are 1, 4 and 9.
+        // The release's times are 4, 10 and 10.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -42,7 +42,7 @@ class ControlPartTest {
 
     @Test
     void a_failed_baseline_benchmark_is_fatal_only_if_the_baseline_is_a_release() throws Exception {
-        // REVISION is an unreleased commit, so its failed benchmark only adds a note to the report.
+        // Here the baseline is an unreleased commit. Its benchmark fails, and the report just notes the failure.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

@@ -72,7 +72,7 @@ public final class FakeCommandServices implements CommandServices {
         return Optional.ofNullable(typed.poll()).or(() -> answer);
     }
 
-    /** The lines that a user types before the input ends. */
+    /** Simulated user input. Each prompt consumes one line. */
     public final Deque<String> typed = new ArrayDeque<>();
 
     public final List<String> prompts = new ArrayList<>();

@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void encoding_gossip_passes_the_member_status_to_a_callback() {
+    void the_codec_reports_the_member_status_in_outgoing_gossip_to_a_callback() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
@@ -144,7 +144,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void no_class_of_the_cluster_reads_or_writes_serialized_objects() {
+    void the_cluster_package_never_uses_java_serialization() {
         assertThat(CompiledClass.ofProgram())
                 .filteredOn(compiled -> compiled.name().startsWith("io.weir.cluster."))
                 .isNotEmpty()

@@ -32,8 +32,8 @@ public final class Fabric implements AutoCloseable {
     public static final Keyring KEYS = Keyring.parse("keys", "01".repeat(32));
 
     /**
-     * Fast failure detection: a node is declared dead after 1.5 s with 2 or 3 nodes, and after 2.25 s with 4 to 7
-     * nodes.
+     * Settings for fast failure detection. A cluster of 2 or 3 nodes declares a node dead after 1.5 s. A cluster of 4
+     * to 7 nodes takes 2.25 s.
      */
     static final Detection QUICK = new Detection(Duration.ofMillis(250), Duration.ofMillis(150), 2, 3);
 

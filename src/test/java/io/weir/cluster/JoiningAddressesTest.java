@@ -26,14 +26,14 @@ class JoiningAddressesTest {
     private final PeerSearch search = new PeerSearch(List.of(SEED), SELF, aliases, Duration.ofSeconds(10));
 
     @Test
-    void a_node_waits_for_a_reachable_seed_to_join_only_until_the_join_timeout() {
+    void a_node_stops_waiting_for_a_reachable_seed_after_the_join_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT - 1)).containsExactly(SEED);
         assertThat(search.joining(_ -> false, TIMEOUT)).isEmpty();
     }
 
     @Test
-    void the_join_timeout_restarts_after_an_address_refuses_a_connection() {
+    void a_node_waits_for_a_seed_again_once_the_seed_stops_refusing_connections() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);
@@ -41,8 +41,8 @@ class JoiningAddressesTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
-        // Make the host name SEED an alias of the member PEER. The node must not wait for SEED, even after the alias
-        // expires.
+        // The host name SEED points to PEER, which has already joined. The node caches this alias for VALID_NANOS. Even
+        // after that time, it must not wait for SEED to join.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

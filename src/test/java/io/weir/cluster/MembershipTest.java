@@ -37,8 +37,8 @@ class MembershipTest {
     private static final Keyring OTHER_KEYS = Keyring.parse("keys", "02".repeat(32));
 
     /**
-     * A node must give up on an unusable seed node within this time. It is shorter than the join timeout, so that the
-     * timeout cannot make a test pass.
+     * How long tests wait for a node to detect an unusable seed node. This must be shorter than the join timeout, after
+     * which the node gives up on the seed anyway.
      */
     private static final Duration BEFORE_JOIN_TIMEOUT = PeerSearch.JOIN_TIMEOUT.minusSeconds(5);
 
@@ -173,7 +173,7 @@ class MembershipTest {
      * connections would replace each other endlessly.
      */
     @Test
-    void nodes_stop_dialing_a_second_address_of_a_connected_member() throws IOException {
+    void a_member_with_two_addresses_does_not_cause_endless_reconnects() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.layVip(2);
             fabric.start(1);

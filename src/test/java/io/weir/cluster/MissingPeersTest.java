@@ -63,7 +63,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_node_is_still_contacted_but_not_reported_as_missing() {
+    void after_the_forget_command_a_seed_node_is_still_dialed_but_not_reported_as_missing() {
         search.met(address(9));
 
         search.forget(address(3));

@@ -140,7 +140,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_with_a_duplicate_name_is_not_reported_as_dead_when_it_is_removed() {
+    void removing_a_second_node_with_the_same_name_does_not_report_the_first_as_dead() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

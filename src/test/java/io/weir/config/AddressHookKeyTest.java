@@ -39,7 +39,7 @@ class AddressHookKeyTest {
     }
 
     @Test
-    void a_cluster_wide_configuration_neither_contains_nor_changes_the_address_hook() {
+    void the_address_hook_setting_is_local_to_each_node() {
         assertThat(SharedText.of(with(HOOK))).doesNotContain("address-hook");
         assertThat(SharedText.ownChanges(with(COMMANDS).settings(), with(HOOK).settings()))
                 .containsOnlyKeys("settings.address-hook");

@@ -63,7 +63,7 @@ final class ConfigPartsTest {
     }
 
     @Test
-    void the_error_for_a_duplicate_target_in_json_gives_the_json_path_instead_of_a_line_number() {
+    void a_duplicate_target_in_json_is_reported_with_its_json_path() {
         Map<String, Object> half = Map.of("ip", "10.0.0.1", "port", 80, "weight", 50);
         assertThatThrownBy(() -> ConfigParts.group(List.of(half, half), Settings.DEFAULT, ON_80))
                 .hasMessage("[1]: 10.0.0.1:80 is in this group twice, first as [0]");

@@ -46,7 +46,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void reading_a_damaged_file_does_not_enable_the_admin_api() {
+    void the_admin_api_counts_as_disabled_unless_the_damaged_file_enables_it() {
         assertThat(DamagedFile.location("{:proxies [").adminApi().enabled()).isFalse();
         assertThat(DamagedFile.location(FILE.replace(":enabled true", ":enabled false"))
                         .adminApi()

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ErrorRankingTest {
 
     @Test
-    void an_unknown_key_is_the_main_error_even_if_it_is_not_listed_first() {
+    void an_unknown_key_error_ranks_above_a_missing_key_error() {
         String text = """
                 {:proxies [{:name "web" :default-target "10.0.0.1:80"
                             :lisen {:port 80}}]}""";

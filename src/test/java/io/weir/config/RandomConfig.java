@@ -58,7 +58,7 @@ final class RandomConfig {
     /** A counter that is used to generate unique names, addresses and ports. */
     private int serial;
 
-    /** Whether generated targets may omit their port, which is allowed if the listener has several ports. */
+    /** True if the current listener has several ports. Its targets may then omit their port. */
     private boolean open;
 
     RandomConfig(long seed) {

@@ -47,7 +47,7 @@ final class RunConditionsTest {
     }
 
     @Test
-    void a_configuration_with_disabled_sections_and_explicit_defaults_can_be_run() {
+    void disabled_sections_and_explicit_default_values_do_not_prevent_startup() {
         ConfigFile file = ConfigFile.read("""
                 {:proxies [{:name "web"
                             :listen {:interfaces ["eth0"] :port 443 :address "192.0.2.1" :protocols [:tcp]}

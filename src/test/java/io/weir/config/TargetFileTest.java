@@ -104,8 +104,8 @@ class TargetFileTest {
     }
 
     /**
-     * Weir may read a target file while another program is still writing it. If a target had port 8080, a final ":80"
-     * without a newline may be a truncated ":8080".
+     * Weir may read a target file while another program is still writing it. In this test, the previous file used port
+     * 8080. The new file ends in ":80" without a newline, which could be the start of ":8080".
      */
     @Test
     void a_last_line_without_a_newline_is_refused_if_its_port_looks_truncated() throws Exception {

@@ -106,8 +106,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void stale_connection_counters_are_eventually_deleted() throws Exception {
-        // A removed target leaves stale counters behind. Two events trigger their deletion: the removal of 256 targets,
-        // and the reuse of a target index.
+        // A removed target leaves stale counters behind. Weir deletes them after 256 removals, or when a new target
+        // reuses an old index.
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -163,7 +163,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void a_backend_host_is_protected_from_direct_access_as_long_as_it_has_a_target() throws Exception {
+    void an_ip_address_is_protected_from_direct_access_while_any_target_uses_that_address() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

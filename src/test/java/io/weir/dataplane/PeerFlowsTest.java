@@ -207,7 +207,8 @@ class PeerFlowsTest {
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
-        // Small limits all use the smallest flow table, so only a large limit causes a migration.
+        // Restart with a much higher connection limit, so that the flows move to a larger table. A small increase would
+        // still fit into the minimum table size.
         try (KernelDataplane larger = open(10 * FLOWS)) {
             ShadowTable shadows = larger.shadows(() -> PROXIES);
             assertThat(shadows.capacity()).isEqualTo(10 * FLOWS);
@@ -242,7 +243,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void a_replica_that_becomes_a_local_flow_during_a_resize_is_local_in_the_new_table() {
+    void a_node_keeps_a_flow_that_it_takes_over_from_a_peer_during_a_table_resize() {
         try (KernelDataplane before = open(100)) {
             ShadowTable old = before.shadows(() -> PROXIES);
             old.put(PEER, List.of(flow(1), flow(2)));
@@ -383,7 +384,7 @@ class PeerFlowsTest {
                 withoutAgeAndIdleTime, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
     }
 
-    /** Creates a flow, which is IPv6 if the number is odd. */
+    /** Creates an IPv4 flow for an even number, and an IPv6 flow for an odd number. */
     private static FlowRecord flow(int number) {
         boolean v4 = number % 2 == 0;
         return new FlowRecord(

@@ -67,7 +67,7 @@ class RefusedProgramTest {
     }
 
     @Test
-    void explicit_xdp_mode_fails_with_the_verifier_error() throws Exception {
+    void attaching_in_an_explicit_xdp_mode_fails_if_the_verifier_rejects_the_program() throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());
         elf.put("weir_xdp", unchecked);
         var how = new LoadedPrograms.Options(

@@ -37,7 +37,7 @@ class TakeoverTest extends TakeoverFixture {
 
     private static final Path OTHER_ABI = Path.of("0123456789ab");
 
-    /** The reasons for which a starting process must copy the flows to new BPF maps. */
+    /** The changes that force Weir to copy its flows to new BPF maps at startup. */
     enum Change {
         ABI,
         SIZE
@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The case {@code Change.ABI} must run first. Its migration discards the unread events that the preceding test
-     * leaves in the shared data path.
+     * The previous test leaves unread flow events in the shared data path. The case {@code Change.ABI} discards them,
+     * so it must run first.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -155,9 +155,10 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Closes a new and an existing connection during a BPF map migration, and waits until both flows time out.
+     * Makes two flows end during a BPF map migration. Closes one new and one existing connection, and waits for both
+     * flows to time out.
      *
-     * <p>Acts only at the steps COPIED and EXPIRY, that is, before and after the switch to the new maps.
+     * <p>This happens twice: before the switch to the new maps (step COPIED), and after the switch (step EXPIRY).
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // Erase the data path's VIP filter, by adding and removing a wildcard listener. This simulates an
-                // upgrade from Weir's first release: the restarted node must rebuild the filter.
+                // Simulate an upgrade from Weir's first release, which had no Bloom filter of VIPs. Adding a wildcard
+                // listener zeroes that filter, so the restarted node must rebuild it.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

@@ -115,7 +115,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void a_process_in_another_network_namespace_can_locate_a_data_path_but_cannot_change_it() throws Exception {
+    void a_data_path_is_read_only_from_another_network_namespace() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
 
         assertOtherNamespaceLearnsWhereItIsAttached();

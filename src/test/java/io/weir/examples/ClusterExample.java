@@ -36,7 +36,7 @@ public final class ClusterExample {
                         new Decision.Checked(new ProxyTarget(proxy, target), healthy, healthy ? "" : "said by hand"));
     }
 
-    /** Waits for the next membership change of a peer. */
+    /** Waits for the next change in cluster membership, such as a peer joining or leaving. */
     public static Optional<MemberNotice> hear(LoadBalancer lb, Duration timeout) throws InterruptedException {
         try (Subscription<MemberNotice> notices = lb.cluster().subscribe(16)) {
             return notices.next(timeout);

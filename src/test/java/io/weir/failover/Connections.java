@@ -141,14 +141,14 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Schedule the close relative to the connection's planned start time. If the actual start time were used,
-            // delayed connections could pile up and exceed the limit on open connections (YOUNG).
+            // Close the connection on schedule, even if it was opened late. Otherwise more than YOUNG connections could
+            // be open at once.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }
 
     private static Kind kindOf(int number) {
-        // Connections alternate between IPv4 and IPv6. Divide by 2, so that both families get the same kinds.
+        // Connections come in pairs, one IPv4 and one IPv6. Give both connections of a pair the same Kind.
         int place = number / 2 % 10;
         return place < BUSY ? Kind.BUSY : place < BUSY + PUSH ? Kind.PUSH : Kind.IDLE;
     }

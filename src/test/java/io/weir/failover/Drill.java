@@ -190,9 +190,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now. If two VRRP backups became master at once, the VIP may have moved again.
+     * Returns the node that has the VIP now. This may not be the first node that took it, because two VRRP backups can
+     * become master at once.
      *
-     * @param first the fallback if no node has the VIP
+     * @param first the node that took the VIP first; returned if no node has the VIP now
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);

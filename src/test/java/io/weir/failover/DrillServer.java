@@ -81,8 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // Log the error and retry later. This process can run out of file descriptors after a stall, because it
-                // has not yet closed the sockets of finished connections.
+                // accept() can run out of file descriptors, because unclosed sockets pile up if this process stalls.
+                // Log the error and retry later.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }

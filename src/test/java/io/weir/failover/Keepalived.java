@@ -106,8 +106,8 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Cleans up after a killed keepalived. Removes its VIPs and gateway addresses, and deletes its PID files, because
-     * the PIDs may now belong to other processes.
+     * Removes the VIPs, gateway addresses and PID files that a killed keepalived leaves behind. A stale PID file could
+     * name an unrelated process.
      */
     private void clean() {
         for (String address : List.of(

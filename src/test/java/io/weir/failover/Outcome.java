@@ -20,9 +20,9 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         BUSY,
         IDLE,
         PUSH,
-        /** Connections opened between 1 s and 0.1 s before the measurement started. */
+        /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /** Connections opened from 0.1 s before the measurement started until the failover. */
+        /** Connections opened just before the failover, at most 0.1 s before the measurement started. */
         YOUNGEST
     }
 
@@ -82,7 +82,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
      * @param attempts the number of connection attempts
      * @param failed how many attempts did not establish a connection
      * @param broken how many established connections were reset, were closed early, or received wrong bytes
-     * @param refusedMillis the length of the period in which the first SYNs of connection attempts went unanswered
+     * @param refusedMillis for how long new connections got no answer to their first SYN
      * @param slowestMillis the time taken by the slowest successful connection
      */
     public record Fresh(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}

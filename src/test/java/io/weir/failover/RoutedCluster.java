@@ -321,7 +321,7 @@ public final class RoutedCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** The processor time of all nodes' processes so far. */
+    /** Returns the total CPU time that the Weir processes have used. */
     public Duration spent() {
         return daemons.values().stream()
                 .map(daemon -> ProcessHandle.of(daemon.pid())

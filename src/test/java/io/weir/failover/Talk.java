@@ -175,8 +175,8 @@ final class Talk {
     }
 
     /**
-     * Whether the connection is open but its expected data is overdue. A connection that sends requests is also behind
-     * if it has received nothing after the time {@code since}.
+     * Whether this open connection has waited longer than {@link #BEHIND} for data. Also returns true if no data has
+     * arrived after the time {@code since}, except for a {@link Kind#PUSH} connection.
      */
     boolean isBehind(long since, long now) {
         if (ended) {

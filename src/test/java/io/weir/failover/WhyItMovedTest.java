@@ -78,7 +78,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void late_timers_on_all_cpus_at_once_count_as_a_stall_of_the_whole_machine() {
+    void the_machine_counts_as_stalled_while_the_timers_of_all_cpus_are_late() {
         Lateness lateness = new Lateness(2);
         lateness.add(0, late(0, 100));
         lateness.add(1, late(70, 150));

@@ -83,8 +83,8 @@ class CloseFlagsTest {
     }
 
     /**
-     * A node can miss the end of a connection if the FINs pass through its peer. The node therefore sends TCP probes to
-     * find out which connections have closed.
+     * While the peer restarts, it may forward a connection's FINs without reporting them. TCP probes let the node find
+     * such closed connections.
      */
     @Test
     void a_node_sends_tcp_probes_when_a_restarted_peer_is_back_in_sync() {

@@ -18,7 +18,7 @@ class DisabledReplicationTest {
     }
 
     @Test
-    void a_node_without_replication_answers_every_frame_except_silence() {
+    void a_node_without_replication_does_not_answer_a_peer_that_has_also_disabled_it() {
         byte[] silence = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         Link link = new Link(new NodeId("peer"), FlowKind.PLAIN, true, new ArrayList<>());
         DisabledReplication replication = new DisabledReplication();

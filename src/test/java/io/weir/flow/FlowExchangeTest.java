@@ -39,10 +39,7 @@ class FlowExchangeTest {
                 .hasSize(5_000);
     }
 
-    /**
-     * Probes (TCP keepalives) must wait because their replies may be routed to the new peer. The peer can handle a
-     * reply only if it has the flow.
-     */
+    /** The reply to a TCP keepalive probe may be routed to the new peer, so that peer must already know the flow. */
     @Test
     void idle_connections_are_not_probed_until_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));
@@ -320,7 +317,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_initial_sync_time_does_not_depend_on_the_uptime_of_the_first_node() {
+    void a_new_node_syncs_equally_fast_whether_its_peer_has_run_for_a_second_or_an_hour() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 

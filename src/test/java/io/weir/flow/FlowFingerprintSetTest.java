@@ -224,8 +224,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Set bit 0 of every fingerprint, so that only an even number of fingerprints can XOR to zero. The caller
-            // needs an even number, because it splits the flows into two equal halves.
+            // The result must have an even number of flows, because the caller splits it in half. Setting bit 0
+            // guarantees this: an odd number of 1 bits cannot XOR to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

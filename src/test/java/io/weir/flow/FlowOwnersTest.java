@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void an_expired_flow_returns_as_a_replica_if_a_peer_still_forwards_it() {
+    void a_node_gets_a_replica_of_its_expired_flow_if_a_peer_still_forwards_the_flow() {
         // The flow times out on node one, while node two is still forwarding its packets.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));

@@ -167,7 +167,7 @@ class FlowSimulationTest {
                 .allMatch(node -> site.tables(node).count(gone) == 0);
     }
 
-    /** Returns one list for each open connection, containing the nodes that own the connection. */
+    /** Lists the owner nodes of each open connection. */
     private static List<List<NodeId>> carriers(Site site, Set<NodeId> nodes) {
         return site.conversations().stream()
                 .filter(conversation -> !conversation.over)

@@ -83,7 +83,7 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        // Simulate that the peer has restarted with replication enabled, and now sends flow changes.
+        // The peer restarts with replication enabled, and begins to send flow changes.
         receive(new FlowFrame.Changes(head(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);

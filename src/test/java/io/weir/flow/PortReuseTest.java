@@ -45,7 +45,7 @@ class PortReuseTest {
     }
 
     @Test
-    void a_newer_flow_wins_over_an_older_flow_with_the_same_5_tuple_in_any_replication_order() {
+    void the_newer_of_two_flows_with_the_same_5_tuple_always_wins() {
         SideBySide.Node two = openLater();
         assertWay(one, LATER);
         assertThat(one.tables.count(two.id)).isEqualTo(1);
@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void an_old_flow_is_replicated_again_once_its_5_tuple_is_free() {
+    void an_older_flow_is_replicated_again_after_a_newer_flow_with_the_same_5_tuple_closes() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

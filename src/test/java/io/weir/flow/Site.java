@@ -39,8 +39,8 @@ final class Site {
     private long lives;
 
     /**
-     * Selects how packets are routed to nodes. The values 0 and 1 send all packets to one node. Higher values select
-     * ECMP, and also serve as its hash seed.
+     * The routing mode. With 0 or 1, one node gets all packets. With 2 or more, ECMP spreads the connections over the
+     * nodes, using this value as the hash seed.
      */
     private int shuffle;
 
@@ -142,8 +142,8 @@ final class Site {
     }
 
     /**
-     * Whether the routers send packets to a node. After a reboot, a node is {@code unready} and gets no packets. It
-     * becomes ready when it has been in sync with all its peers for one second.
+     * Whether the routers send packets to this node. A rebooted node gets none until it has been in sync with all its
+     * peers for one second.
      */
     private boolean forwards(NodeId id) {
         return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));

@@ -93,8 +93,8 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Reconnecting to a peer makes the first node rescan its flows and find the new sequence offset, 8. The second
-        // node still has 7, so the next checksum comparison triggers a repair.
+        // Node one has changed the offset from 7 to 8, but the event was lost. Reconnect a peer, so that node one
+        // rescans its flows. The next checksum comparison then repairs the replica on node two.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

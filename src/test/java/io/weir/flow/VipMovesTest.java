@@ -72,8 +72,9 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // Probe replies still reach the old master after the failover. Flow 0 gets its reply at once, so both nodes own
-        // the flow. Flow 1 gets its reply 4 s later, so only the old master owns it.
+        // The VIP is still routed to the old master, which receives one packet of each flow. A node gives up a flow
+        // only after 2 s without packets. So the backup keeps flow 0, whose packet comes right after the takeover. It
+        // gives up flow 1, whose packet comes 4 s later.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

@@ -249,12 +249,12 @@ class BgpTest {
     }
 
     /**
-     * Each node uses its own host address as the NAT source. Also checks that all connections survive when a node joins
-     * or goes on standby.
+     * Each node uses its own address as the NAT source. Before the failure, one node joins and another goes on standby.
+     * Neither step may break a connection.
      */
     @Test
     @Tag("slow")
-    void a_node_failure_breaks_only_connections_whose_NAT_source_is_the_failed_node() throws Exception {
+    void a_node_failure_breaks_only_the_connections_that_use_its_NAT_source_address() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)
@@ -274,7 +274,7 @@ class BgpTest {
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
                     // Expect to lose only the connections that use the dead node's NAT source address. Allow a small
-                    // error, because their count may include health checks.
+                    // error, because ofOne may also count health check connections.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -303,7 +303,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void standby_is_refused_only_while_a_proxy_with_open_connections_is_missing_on_the_peer() throws Exception {
+    void standby_is_refused_while_the_peer_lacks_some_of_this_nodes_connections() throws Exception {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
             // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
             // timeout expires.
@@ -316,8 +316,8 @@ class BgpTest {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                // The router can have lb-2's route before lb-2 reports itself ready. Until then, standby is refused for
-                // another reason.
+                // lb-2 may not be ready yet, although the router has its route. Standby then fails with a different
+                // error, so retry until the expected error appears.
                 Await.until(
                         "standby is refused because of the missing connections",
                         Duration.ofMinutes(1),
@@ -334,8 +334,8 @@ class BgpTest {
     }
 
     /**
-     * Requests standby, and returns the answer. Retries only while no peer is ready, because the router can have a
-     * peer's route before that peer reports itself ready.
+     * Requests standby, and returns the answer. Retries if the node answers that no peer is ready. A peer may still be
+     * unready for a moment after the router has learned its BGP route.
      */
     private static String enterStandby(RoutedCluster cluster, Place at) {
         AtomicReference<String> answer = new AtomicReference<>();
@@ -354,8 +354,8 @@ class BgpTest {
     }
 
     /**
-     * Drains one of the two servers, so that the test notices lost flow records. Without its record, a connection to
-     * the drained server goes to the other server and breaks.
+     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
+     * this server, it sends the next packet to the other server, and the connection breaks.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

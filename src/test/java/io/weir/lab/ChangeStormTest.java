@@ -154,8 +154,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from an explicitly chosen, unused client port. The kernel might reuse one port for two
-         * listeners, and those connections would collide on a shared server.
+         * Opens a connection from a client port that no other connection uses. If the kernel chose the port, it could
+         * pick the same one for two listeners. A server behind both listeners could not tell the two connections apart.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);

@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles per measurement. If Weir wrongly keeps a removed instance, a single cycle could
-     * end before that instance gets a connection.
+     * The number of round robin cycles per measurement. One cycle is not always enough to notice that Weir still sends
+     * connections to a removed instance.
      */
     private static final int CYCLES = 2;
 
@@ -104,8 +104,9 @@ class ConsulTest {
     }
 
     /**
-     * Consul's UDP answer lists only three of the five instances. With "enable_truncate", Consul marks the answer as
-     * truncated. dnsmasq, which relays the answer to Weir, marks only answers above 512 bytes.
+     * Consul's UDP answer lists only three of the five instances, so Weir must retry over TCP. Weir retries only if the
+     * answer is marked as truncated, which requires Consul's "enable_truncate". The dnsmasq relay does not help,
+     * because it marks only answers above 512 bytes.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

@@ -135,7 +135,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void doctor_tests_a_nat_source_address_only_after_the_address_hook_has_routed_it_here() {
+    void doctor_skips_a_nat_source_address_until_the_address_hook_succeeds() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         run(
@@ -148,9 +148,7 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
-    /**
-     * {@code weir doctor} reads {@link RuntimeFile#ROUTED} to learn which NAT source addresses are routed to this host.
-     */
+    /** The file is {@link RuntimeFile#ROUTED}. It lists the addresses that the network routes to this host. */
     @Test
     void doctor_skips_a_source_address_if_the_routed_addresses_file_is_missing_or_invalid() throws IOException {
         reject("ip saddr " + SOURCE);

@@ -143,7 +143,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void the_connection_list_shows_the_client_for_each_nat_source_address_and_port() throws IOException {
+    void the_connection_list_shows_both_the_client_address_and_the_nat_source_address() throws IOException {
         try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
             String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
             assertThat(office.weir.ask("connections", "--limit", "100000"))

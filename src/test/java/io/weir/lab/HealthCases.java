@@ -67,7 +67,7 @@ abstract class HealthCases {
                 (last[0] - killed) / 1_000_000, INTERVAL_MS * THRESHOLD + TIMEOUT_MS + 50, steps);
     }
 
-    /** Drained targets are the exception: they still get no connections. */
+    /** Also checks that a drained target gets no connections, even when all targets are unhealthy. */
     @Test
     void unhealthy_targets_get_connections_if_no_target_is_healthy() {
         ControlSite control = shared.withNewService(2, "", settings(""));

@@ -274,8 +274,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether a name has several labels in place of a route's wildcard, as "b.a.example.com" has for "*.example.com".
-     * Weir's wildcard matches only one label, so Weir may route the name differently from HAProxy or nginx.
+     * Whether the name is two or more levels below a wildcard route's domain. For example, "*.example.com" does not
+     * match "b.a.example.com" in Weir, but the original HAProxy or nginx rule may match it.
      */
     private boolean isLonger(String name) {
         return !network.serverNames.contains(name)

@@ -28,15 +28,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that Weir, with an imported HAProxy, nginx or keepalived configuration, behaves like the original program. The
- * first lines of each test file give the expected servers for twelve connections, first with all servers up and then
- * after the server {@code a} has died:
+ * Tests that Weir behaves like HAProxy, nginx or keepalived after importing their configuration. Each test
+ * file starts with lines of this form:
  *
- * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => a:8 b:4 => b:12</pre>
+ * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => BEFORE => AFTER</pre>
  *
- * {@code a:8} means that server {@code a} answers 8 connections. LAST-BYTE is the last byte of the client's address.
- * If the counts are omitted, only the set of servers is compared. {@code one} stands for any single server. The suffix
- * {@code @client} means that the server saw the client's address, and {@code +v1} that it received a PROXY header.
+ * Each line describes twelve connections. LAST-BYTE is the last byte of the client's address. BEFORE and
+ * AFTER are the expected results before and after the server {@code a} dies:
+ *
+ * <ul>
+ *   <li>{@code a:8 b:4}: server a answers 8 connections, and server b answers 4.
+ *   <li>{@code a b}: both servers answer, in any proportion.
+ *   <li>{@code one}: a single server answers all connections.
+ *   <li>The suffix {@code @client}: the server sees the client's address.
+ *   <li>The suffix {@code +v1}: the server receives a PROXY header.
+ * </ul>
  */
 @LabTest
 @Tag("slow")
@@ -60,7 +66,8 @@ class ImportLabTest {
     @ParameterizedTest
     @MethodSource("files")
     void an_imported_configuration_selects_the_same_servers_as_the_original(String name) throws Exception {
-        // Each call of answers() checks the server selection twice: before and after one server dies.
+        // Test the original load balancer, then Weir. Each is tested with all servers up, and again with one server
+        // down.
         Path file = FILES.resolve(name);
         answers(file, office -> original(office, file));
         answers(file, office -> {

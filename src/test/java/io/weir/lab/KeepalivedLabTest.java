@@ -135,7 +135,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_unused_on_link_address_is_reported_as_unanswered() {
+    void an_address_in_a_local_subnet_is_reported_if_no_host_answers_arp_for_it() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(

@@ -220,8 +220,9 @@ class LocalClientsTest {
     }
 
     /**
-     * The test adds 10.78.0.1/24 to lo, so Linux also treats the unassigned address 10.78.0.2 as local. Weir must not
-     * intercept connections to 10.78.0.2:80, because the proxy on port 80 does not set :local-clients.
+     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including the unassigned address 10.78.0.2. A
+     * connection to 10.78.0.2:80 must bypass Weir and reach the local server. The proxy on port 80 does not set
+     * :local-clients.
      */
     @Test
     @Order(12)
@@ -229,7 +230,8 @@ class LocalClientsTest {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. So add such a proxy on port 81.
+        // The second proxy (port 81) exists only to set :local-clients. Without that option, Weir does not listen on lo
+        // in native XDP mode.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {

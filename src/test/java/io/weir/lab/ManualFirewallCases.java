@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * Uses requests larger than the backend link's MTU. Weir passes such packets to the kernel, so they go through the
-     * firewall.
+     * The requests must go through the firewall, so the test makes them larger than the backend link's MTU. Weir leaves
+     * the forwarding of such packets to the kernel.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -216,8 +216,8 @@ final class MockServer implements AutoCloseable {
     /**
      * Builds the server's replies for a send/expect health check: one reply for each step that expects data.
      *
-     * <p>The server does not wait separately for a send-only step, because that step's data may arrive in the same read
-     * as the next step's data.
+     * <p>Steps that only send data are skipped. The server cannot wait for each of them, because a single read may
+     * return the data of several steps.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

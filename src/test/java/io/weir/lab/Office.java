@@ -32,7 +32,7 @@ final class Office implements AutoCloseable {
             return family == 4 ? v4 : v6;
         }
 
-        /** This host's address in the same family as the given address. */
+        /** Returns {@code v6} if the argument is an IPv6 address, and {@code v4} otherwise. */
         String like(String address) {
             return address.contains(":") ? v6 : v4;
         }

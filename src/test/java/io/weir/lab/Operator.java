@@ -47,7 +47,9 @@ final class Operator {
     private final Map<Action, Integer> done = new EnumMap<>(Action.class);
 
     /**
-     * Creates a simulated operator that manages proxies on consecutive ports. {@code services} is the number of ports.
+     * Creates a simulated operator that manages proxies on consecutive ports.
+     *
+     * @param services the number of ports
      */
     Operator(
             Site site,

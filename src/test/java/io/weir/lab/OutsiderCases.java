@@ -135,7 +135,7 @@ abstract class OutsiderCases {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
         // Restart the node, because it warns about directly reachable targets only at startup. This test runs first, so
-        // that the other tests also check a node that has started with this configuration.
+        // that the other tests also use the restarted node.
         node.process().stop();
         node.start(config(weir, node.settings()));
         node.process().await(line -> line.contains("reach every port of " + target));

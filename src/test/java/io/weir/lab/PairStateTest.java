@@ -38,8 +38,8 @@ class PairStateTest {
     /**
      * A placeholder target that no test connects to.
      *
-     * <p>It needs a port of its own, because the data path recognizes replies by the ports of known targets. With a
-     * shared port, the tests could pass even if a real server were missing from the BPF maps.
+     * <p>Its port must differ from the real servers' ports, because the data path recognizes replies by port. Otherwise
+     * the placeholder could hide a bug that leaves a real server out of the BPF maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -197,7 +197,7 @@ class PairStateTest {
         service.awaitOpen(second, 0);
     }
 
-    /** There is no VIP in this test. After the first node is killed, the client connects to the second node. */
+    /** This test has no VIP that could fail over, so the client connects to each node's own address. */
     @Test
     @Order(6)
     void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
@@ -257,8 +257,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // Wait until the peer has run for more than 5 s. If two nodes have the same ID, the cluster needs this age
-        // difference to reliably exclude the newer one.
+        // If two nodes have the same ID, the cluster excludes the newer one. That is reliable only if they started more
+        // than 5 s apart.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.

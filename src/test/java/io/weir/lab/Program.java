@@ -123,7 +123,7 @@ public final class Program implements AutoCloseable {
         return process.pid();
     }
 
-    /** Kills the process and waits for its end. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() {
         process.destroyForcibly();
         process.onExit().join();

@@ -91,8 +91,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     }
 
     /**
-     * Returns a task that sends the request. The socket is created before the task runs, because only the calling
-     * thread is known to be in the host's network namespace.
+     * Creates a socket, and returns a task that sends the request on it. The task cannot create the socket itself,
+     * because its thread may be in the wrong network namespace.
      */
     private Callable<String> tcp(InetAddress client, byte[] request, List<Closeable> open) throws IOException {
         Socket socket = new Socket();

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses the requests with which a test compares Weir to HAProxy or nginx after a configuration import. The requests
- * cover every port on which either program listens.
+ * Chooses the requests for testing an imported configuration. The test sends them both to Weir and to HAProxy or nginx.
+ * They cover every port on which either program listens.
  */
 final class Questions {
 

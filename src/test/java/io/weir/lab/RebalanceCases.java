@@ -61,11 +61,11 @@ abstract class RebalanceCases {
     }
 
     /**
-     * The test allows a 5 % error in each server's connection count, because a reset client may reconnect to an old
-     * server.
+     * A rebalance resets connections, so that their clients reconnect to the new server. A few clients may reach the
+     * two original servers again, which keep 2 of the 4,099 lookup table slots.
      *
-     * <p>That is rare: during a rebalance, the old servers have only 2 of the 4,099 lookup table slots. The chance of a
-     * false test failure is below 1e-10.
+     * <p>The test therefore allows a 5 % error in each server's connection count. The chance of a false failure is
+     * below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

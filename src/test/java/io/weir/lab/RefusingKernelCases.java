@@ -14,8 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests an upgrade in which the kernel rejects the new version's BPF programs. The running node acts as the old
- * version, and the test stops it. The new version is a copy of Weir with an invalid BPF instruction.
+ * Tests an upgrade in which the kernel rejects the new version's BPF programs. The test stops the running node, and
+ * then starts a copy of Weir that contains an invalid BPF instruction.
  */
 abstract class RefusingKernelCases {
 

@@ -24,7 +24,7 @@ abstract class RemovedListenerCases {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void after_its_last_listener_is_removed_an_interface_stays_attached_until_its_connections_end(String change)
+    void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
             throws Exception {
         String before = node.config(control.targets(100));
         String after = change.equals("moved")

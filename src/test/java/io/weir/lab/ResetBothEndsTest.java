@@ -91,8 +91,8 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two connections must not be reset. Open them first, so that a faulty idle timeout would hit them before
-        // the test ends.
+        // Weir must not reset these two connections. Open them before the others, so that a wrong idle reset has time
+        // to happen during the test.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();

@@ -44,8 +44,8 @@ class ServersOnNodesTest {
      * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
      * setup.
      *
-     * <p>A connection keeps its NAT source when it fails over from node A to node B. A server on A must therefore
-     * accept packets from B whose source address is A's own.
+     * <p>After a failover from node A to node B, existing connections still use A's address. If their server runs on A,
+     * then A receives packets with its own address as the source, and must accept them.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");

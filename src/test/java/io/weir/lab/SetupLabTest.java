@@ -48,8 +48,8 @@ class SetupLabTest {
     }
 
     /**
-     * The conflict must be found on any of the peer's interfaces. Here, the conflicting address is on eth1, while
-     * {@code --peer} points to eth0.
+     * Here, {@code --peer} names the peer's address on eth0, but the peer has the NAT source address on eth1. Setup
+     * must still detect the duplicate address.
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
@@ -61,7 +61,7 @@ class SetupLabTest {
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void setup_from_an_haproxy_file_only_warns_about_an_address_conflict_if_the_peer_runs_weir() throws IOException {
+    void haproxy_setup_tolerates_an_address_conflict_with_a_warning_if_the_peer_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();

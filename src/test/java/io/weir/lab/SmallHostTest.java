@@ -41,8 +41,8 @@ class SmallHostTest {
     }
 
     /**
-     * Returns a configuration in which all proxies share fifty targets. It enables dummy health checks (type :none) to
-     * raise Weir's estimated heap usage.
+     * Returns a configuration for testing the heap limit. Each proxy has the same fifty targets. Dummy health checks
+     * (:type :none) are enabled, because Weir budgets more heap for a checked target.
      */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)

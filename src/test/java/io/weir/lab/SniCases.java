@@ -192,7 +192,7 @@ abstract class SniCases {
     @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void no_byte_of_a_gigabyte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
+    void a_gigabyte_arrives_intact_despite_packet_loss_and_reordering(String vip) throws Exception {
         overBadWay(vip, 1024);
     }
 

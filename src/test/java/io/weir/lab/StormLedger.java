@@ -31,14 +31,14 @@ final class StormLedger {
     }
 
     /**
-     * Returns a bit mask of the servers that were allowed to answer on the port at any time since a given change.
+     * Returns a bit mask of the servers that have been valid targets for the port at some time since {@code then}.
      *
      * @param then the index of a configuration change, as returned by {@link #now}
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Start one configuration earlier. That one may still have been active, because each change is recorded before
-        // Weir applies it.
+        // The test records each change before Weir applies it. So include the previous configuration, which may still
+        // have been active.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

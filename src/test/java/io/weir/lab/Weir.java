@@ -81,11 +81,10 @@ final class Weir {
     }
 
     /**
-     * Forces the data path to flush its next hop cache, and waits for the flush. Afterwards, the data path uses the
-     * host's current MTUs and routes.
+     * Waits until the data path uses the host's current MTUs and routes.
      *
-     * <p>Any route change triggers a flush, but the flush for the caller's change may already be over. So this method
-     * adds and removes a dummy route.
+     * <p>Every route change makes Weir flush its next hop cache. This method adds and removes a dummy route, so that
+     * there is always a new flush to wait for.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

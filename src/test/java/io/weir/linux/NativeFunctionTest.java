@@ -27,7 +27,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void strings_and_heap_segments_are_copied_to_the_function_and_heap_segments_are_copied_back() {
+    void a_native_function_can_read_java_strings_and_can_read_and_write_heap_segments() {
         MemorySegment text = NativeFunction.struct(7);
         NativeFunction.libc("strcpy", ADDRESS, ADDRESS, ADDRESS).run(text, "123456");
         assertThat(text.getString(0)).isEqualTo("123456");
@@ -35,7 +35,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void a_failed_libbpf_call_reports_the_log_of_libbpf() {
+    void a_libbpf_error_includes_the_libbpf_log() {
         assertThatThrownBy(() -> BpfObject.open("junk", new byte[100])).hasMessageContaining("libbpf: ");
     }
 

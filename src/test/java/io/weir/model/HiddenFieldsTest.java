@@ -99,7 +99,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void only_approved_classes_may_call_lossy_record_constructors() {
+    void only_approved_classes_may_call_record_constructors_that_can_lose_hidden_fields() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
@@ -139,7 +139,7 @@ class HiddenFieldsTest {
                                 type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
-                // BackupMarks may also use AnnotatedList. It is missing from CREATORS, which lists only records.
+                // CREATORS lists only records, so add BackupMarks separately.
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))
                         .map(Class::getName)
                         .toList());
@@ -194,8 +194,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Returns copies of a record, made with a method such as {@code withPort(int)}. The test does not know which field
-     * the method sets, so it calls the method with each getter value of the right type.
+     * Copies a record by calling a method such as {@code withPort(int)}. The test does not know which getter belongs to
+     * the method, so it tries them all. For {@code withPort(int)}, it makes one copy for each int getter.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

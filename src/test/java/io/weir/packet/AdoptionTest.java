@@ -35,8 +35,8 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // Set the flow's timestamp 100 seconds ahead. A real migrated flow can have the timestamp 0, which may look
-            // like a future time for weeks because jiffies wrap around.
+            // Give the flow a timestamp in the future. This can happen in production: a migrated flow can have the
+            // timestamp 0, and jiffies wrap around, so 0 can look like a future time for weeks.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -52,10 +52,7 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /**
-     * Also checks that the refusal is temporary: a new flow from the same client port can be migrated five seconds
-     * later.
-     */
+    /** Also checks that a newer flow from the same client port can be migrated five seconds later. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {
@@ -101,7 +98,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void an_ended_connection_on_the_same_client_port_does_not_block_migrating_an_sni_connection() {
+    void an_sni_connection_is_migrated_even_if_an_ended_connection_used_the_same_port() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -22,8 +22,8 @@ final class BindingRace {
     private static final int FIRST_PORT = 20_000;
 
     /**
-     * Each connection tests two races: client data against the target's SYN-ACK, and client data against the ACK of the
-     * ClientHello.
+     * The number of races per connection. In round 1, client data races with the target's SYN-ACK. In round 2, client
+     * data races with the target's ACK of the ClientHello.
      */
     private static final int ROUNDS = 2;
 

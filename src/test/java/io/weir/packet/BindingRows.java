@@ -306,8 +306,8 @@ final class BindingRows {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // Build the connection as the target sees it, with the PROXY header before the client's bytes. The data path
-        // lowers the initial sequence number by the header's length.
+        // "shifted" is the stream that the target should receive: the PROXY header, then the client's bytes. To make
+        // room for the header, the data path lowers the initial sequence number.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

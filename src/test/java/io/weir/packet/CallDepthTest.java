@@ -81,8 +81,8 @@ class CallDepthTest {
     }
 
     /**
-     * The sample program calls static functions, a global function and a callback. The estimate must also include stack
-     * buffers that are only written through a pointer.
+     * Estimates the stack use of a BPF program that calls static functions, a global function and a callback. The
+     * estimate must include the FILL buffers, although they are written only through a pointer.
      */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {

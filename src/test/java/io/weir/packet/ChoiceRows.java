@@ -185,8 +185,8 @@ final class ChoiceRows {
     }
 
     /**
-     * Returns a source route for the subnet that contains the address of {@code role}. The prefix is given with its
-     * host bits set, to test that the data path ignores them.
+     * Returns a source route for a test host's subnet. The prefix keeps its host bits, as in 192.0.2.10/24, to test
+     * that the data path ignores them.
      */
     private static Setup.SourceRoute route(Story story, int proxy, Role role, int bits4, int bits6, int group) {
         return new Setup.SourceRoute(proxy, role.address(story.family()), story.v4() ? bits4 : bits6, group, false);

@@ -115,7 +115,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_probed_if_its_replica_arrives_after_the_client_closed(Family family) {
+    void a_node_takes_over_and_probes_a_flow_if_the_client_closes_before_the_replica_arrives(Family family) {
         // The client's FIN or RST reaches this node before the peer has replicated the flow. The node must take over
         // the flow as soon as the replica arrives.
         for (int last : new int[] {RST, FIN | ACK}) {

@@ -191,7 +191,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             }
         }
 
-        /** Sends a packet, and expects the target's traffic counters to count it even though it is not forwarded. */
+        /** Sends a packet that will not be forwarded. Expects the target's traffic counters to increase anyway. */
         Step sendsInVain(Packet packet) {
             return sends(packet)
                     .counting(connection.target, isClient ? Count.PACKETS_FORWARD : Count.PACKETS_REPLY)

@@ -73,7 +73,7 @@ public final class DataPath implements AutoCloseable {
     private boolean forgetsSums;
     private byte[] controlBlock = {};
     private byte[] lastContext = {};
-    // The counters as read after the last packet, or null if they may have changed since.
+    // A cached copy of the counters, read after the last packet. Null if they must be read again.
     private Counters last;
 
     /** Creates a data path whose empty flow tables have room for the given number of connections. */
@@ -332,7 +332,7 @@ public final class DataPath implements AutoCloseable {
         controlBlock = bytes.clone();
     }
 
-    /** Returns the GSO segment size as the last TC program left it. */
+    /** Returns the value of skb->gso_size after the last TC program run. */
     int segmentSize() {
         return MemorySegment.ofArray(lastContext).get(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE);
     }

@@ -43,8 +43,8 @@ public final class DataPathTables implements AutoCloseable {
             """);
 
     /**
-     * The minimum number of flow table buckets to read. Even if a test configures fewer buckets, the data path may
-     * store a flow in any of 16 neighbouring ones.
+     * Always read at least this many buckets of the flow table. The data path may use the first 16 buckets even if a
+     * test configures fewer.
      */
     private static final int NEIGHBOURS = 16;
 
@@ -178,7 +178,7 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP
                 && !TablesDecoder.isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            // In a UDP flow, ACKNOWLEDGMENT is a timestamp too: the time of the last target availability check.
+            // A UDP flow reuses the ACKNOWLEDGMENT field to store when its target's availability was last checked.
             earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);

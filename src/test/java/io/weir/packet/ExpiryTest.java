@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The counters were last checked before the first flow timed out. So this step must also expect the end of
-            // that flow, with ending(TARGET).
+            // ending(TARGET) refers to the first flow, which timed out above. Each step checks all counter changes
+            // since the previous step.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -306,7 +306,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void udp_flows_in_a_nearly_full_table_do_not_cause_tcp_connections_to_be_evicted(Family family) {
+    void udp_flows_do_not_push_tcp_connections_out_of_a_nearly_full_table(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(3));
             story.exchange();

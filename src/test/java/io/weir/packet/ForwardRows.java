@@ -259,8 +259,8 @@ final class ForwardRows {
     /**
      * Returns a test case for packets that the data path must pass to the kernel's stack.
      *
-     * <p>Requests are passed on after NAT, and replies before NAT. After NAT, a reply would have a local source address
-     * (the VIP), so the kernel would drop it.
+     * <p>The data path applies NAT to a request, but passes a reply on unchanged. NAT would set the reply's source to
+     * the VIP, and the kernel drops incoming packets that have a local source address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

@@ -110,7 +110,7 @@ abstract class HelloFloodCases extends HelloFixture {
     }
 
     @Test
-    void a_syn_cookie_is_rejected_if_it_is_expired_or_altered_or_stolen() {
+    void expired_altered_and_stolen_syn_cookies_are_rejected() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();

@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may connect to a target now. Normally it waits for {@link #mustCall}. For the default
-     * target, the client's first byte is enough.
+     * Whether the data path is allowed to connect to a target now. If the client's data matches no SNI route, this is
+     * allowed from the first byte on. Otherwise the data path must wait until {@link #mustCall} is true.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -115,7 +115,7 @@ class HelloTest extends HelloFloodCases {
 
     @Test
     void sni_routing_matches_the_reference_model_on_an_unreliable_network() {
-        // The network loses, duplicates, reorders and delays packets.
+        // This test simulates lost, duplicated, reordered and delayed packets.
         times(200, this::histories);
     }
 
@@ -157,8 +157,7 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s, so that the clock is never close to a timeout. That would
-                    // make the test flaky.
+                    // The test would be flaky if a pause ended close to a timeout. Multiples of 0.35 s avoid that.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;

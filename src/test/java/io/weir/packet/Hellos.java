@@ -27,7 +27,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Gives tests access to the SNI routing of a {@link DataPath}: reads, ages and clears its tables, and runs its timer.
+ * A test helper for SNI routing. It can read and clear the SNI tables of a {@link DataPath}, backdate their entries,
+ * and run the SNI timer.
  */
 final class Hellos {
 
@@ -57,9 +58,9 @@ final class Hellos {
     }
 
     /**
-     * The side effects that one packet has on the SNI routing code.
+     * What the SNI routing code did in response to one packet.
      *
-     * @param counted the ClientHello counters that the packet incremented
+     * @param counted the ClientHello counters that were incremented
      * @param fed the frames that the data path generated and injected as if the client had sent them
      */
     record Effects(List<Outcome> counted, List<byte[]> fed) {

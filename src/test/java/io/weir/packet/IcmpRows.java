@@ -130,8 +130,8 @@ final class IcmpRows {
                             .ending(TARGET)
                             .counting(OTHER_TARGET, Count.SYNS)
                             .sent(story.forwarded(syn, OTHER_TARGET));
-                    // The SYN above started a new flow to OTHER_TARGET. An ICMP error that quotes the new SYN-ACK must
-                    // go there too.
+                    // The client has reconnected, and now uses OTHER_TARGET. So an ICMP error about the new SYN-ACK
+                    // must be forwarded to OTHER_TARGET.
                     Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
                     Packet error = error(story, ROUTER, VIP, synAck.outOf(VIP), Integer.MAX_VALUE);
                     story.client(error)

@@ -133,7 +133,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void the_idle_reset_applies_to_a_half_closed_connection_but_not_to_a_fully_closed_one() {
+    void the_idle_timeout_resets_half_closed_connections_but_skips_those_already_reset() {
         run(Family.V4, story -> {
             story.node(Setup::withEvents);
             story.pool(resetting(TIMEOUT));
@@ -162,7 +162,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_connection_is_reset_even_with_a_timeout_longer_than_the_flow_retention_time() {
+    void a_connection_with_a_very_long_idle_timeout_is_still_reset_when_it_times_out() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_operator_on_a_peer_can_delete_a_connection_that_is_active_on_this_node() {
+    void deleting_a_connection_on_a_peer_resets_it_even_if_it_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);
@@ -263,7 +263,7 @@ class IdleResetTest extends SurroundedTest {
         story.path().rereadCounters();
     }
 
-    /** Whether the connection has been reset as idle. Fails if its record is gone. */
+    /** Whether the idle timeout has reset the connection. Throws if the connection is not in the flow table. */
     private static boolean isReset(Story story, Role client, Role vip) {
         return (story.flow(client, vip, TCP).orElseThrow().flags() & TIMED_OUT) == TIMED_OUT;
     }

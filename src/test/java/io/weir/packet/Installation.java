@@ -338,8 +338,8 @@ final class Installation implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // For a port range, also mark each port as a target port, because targets may use the listener's ports.
-                // Shifting left by 2 turns a PORT_LISTENER_* bit into its PORT_TARGET_* bit.
+                // If the listener has a port range, its targets may use the same ports. So set the PORT_TARGET_* bit
+                // too, which is the PORT_LISTENER_* bit shifted left by 2.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);
@@ -363,8 +363,8 @@ final class Installation implements AutoCloseable {
     }
 
     /**
-     * Adds a map entry, and remembers its key so that the entry can be deleted when the next configuration is written.
-     * Finding the keys by iterating over a large hash map would be slow.
+     * Adds a map entry that will be deleted when the next configuration is written. Remembers the key, because scanning
+     * a large BPF hash map for keys is slow.
      */
     private void putUntilNextWrite(BpfMap map, MemorySegment key, MemorySegment value) {
         map.update(key, value);

@@ -128,11 +128,11 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and fills the map "failure_marks" with entries of the given age. Each entry stands for a
-     * connection that waits for a peer's replica.
+     * Enables replication, and overwrites every entry of the map "failure_marks". This map tracks the connections that
+     * are waiting for a peer's replica.
      *
-     * @param ageSeconds 0 simulates a full map; more than 1 simulates an empty map, because entries expire after a
-     *     second
+     * @param ageSeconds the age of the entries, which expire after 1 s. Pass 0 to make all entries occupied, or 2 or
+     *     more to make them all free
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

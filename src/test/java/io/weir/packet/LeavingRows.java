@@ -178,11 +178,11 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK, so it probably has a direct connection from this
-                            // client port.
+                            // TARGET answered with data instead of a SYN-ACK. So the client is probably already
+                            // connected to TARGET from this port, bypassing the VIP.
                             //
-                            // The next SYN still goes to TARGET, the only target, in case that connection has ended.
-                            // Once OTHER_TARGET is added, the SYN goes there.
+                            // Weir now prefers another target for the SYN. While there is none, Weir tries TARGET
+                            // again, because the old connection may have ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -75,7 +75,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void an_idle_tcp_connection_is_open_until_its_record_is_removed() {
+    void an_idle_tcp_connection_counts_as_open_while_it_is_in_the_flow_table() {
         run(Family.V4, story -> {
             story.handshake();
             awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);

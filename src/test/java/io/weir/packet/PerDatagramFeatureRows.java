@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** Test cases for {@code :per-datagram} together with other features, and for changes of the configuration. */
 final class PerDatagramFeatureRows {
 
-    /** A target count that is larger than the number of records in one flow table bucket. */
+    /** Enough targets for their flow records to overflow one flow table bucket. */
     private static final int MANY = 40;
 
     private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;

@@ -80,9 +80,8 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // Pause to exercise both paths. Flow records older than 0.25 s need the slow path. OTHER_TARGET
-                        // gets a datagram about every 0.4 s, so it often takes that path; the busier TARGET rarely
-                        // does.
+                        // With this pause, OTHER_TARGET gets a datagram only about every 0.4 s. A flow record is stale
+                        // after 0.25 s, so those datagrams often take the slow path. TARGET's datagrams rarely do.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);

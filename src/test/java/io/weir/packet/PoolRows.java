@@ -78,8 +78,8 @@ final class PoolRows {
                     pool(story, LEAST, TARGET);
                     int idle = Setup.index(TARGET, story.family());
                     for (int position = 0; position < 20; position++) {
-                        // Choose 20 consecutive target indices, with the idle target at the given position. The data
-                        // path scans the targets in index order.
+                        // The data path scans targets in index order. Shift the pool's 20 indices, so that "position"
+                        // busy targets come before the idle one.
                         int first = idle - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

@@ -134,8 +134,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     /**
      * Clears the load balancing state in the BPF maps before a test changes the options.
      *
-     * @param next the new options; if they are {@link #NONE}, only the maps PERSISTENCE and LOADS are cleared, because
-     *     the data path then ignores the others
+     * @param next the new options. With {@link #NONE}, the data path ignores most of this state, so only the maps
+     *     PERSISTENCE and LOADS are cleared
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));

@@ -175,7 +175,7 @@ final class RefusalRows {
                             if (story.v4()) {
                                 truncated(story, patched(syn, network, 0x44)); // an IP header of 16 bytes
                                 truncated(
-                                        story, patched(syn, network + 3, 19)); // a total length below the header length
+                                        story, patched(syn, network + 3, 19)); // IP length 19, shorter than the header
                             }
                         })
                         .everywhere()

@@ -16,20 +16,18 @@ import java.util.Set;
 /**
  * The configuration that the node would write into the data path's maps.
  *
- * @param slots the lookup table of each target group and address family. Its entries are target numbers from
- *     {@link #index}. A group without targets has no table
+ * @param slots the lookup table of each target group and address family. Its entries are target numbers from {@link
+ *     #index}. A group without targets has no table
  * @param seed the seed of the hash that chooses a target
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the number of flows at which the table counts as nearly full. In a nearly full table, new UDP
- *     flows stay half-open, so that they can be evicted. If the table has this many TCP flows, a TCP flow expires early
- *     when its client sends an RST
+ * @param highWatermark the flow count at which the table is nearly full. New UDP flows then stay half-open, so that
+ *     they can be evicted. If TCP flows alone reach this count, a client's RST makes its flow expire early
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
- * @param withheld the targets that accept no new connections. Each maps to true if it still serves its existing UDP
- *     flows, and to false if those flows must move. All other targets accept connections, even if they are not in
- *     {@code slots}
+ * @param withheld the targets that accept no new connections. The value is true if the target keeps its existing UDP
+ *     flows. Removing a target from {@code slots} does not make it withheld
  * @param guards the settings that stop clients from reaching targets directly, without a listener
  * @param names the SNI routes
  */
@@ -49,8 +47,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * A fake tick rate, at least 1,000 times the kernel's. It makes timeouts so long that they never fire by accident.
-     * Tests age their flows explicitly instead.
+     * The number of jiffies per second, as reported to the data path. The kernel really ticks at least 1,000 times
+     * slower, so timeouts never fire by accident. Tests age their flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

@@ -91,8 +91,8 @@ class ShadowRaceTest extends SurroundedTest {
     }
 
     /**
-     * Randomly adds, removes and takes over replicas of peers' flows. A new replica replaces an older local flow from
-     * the same client port if the two flows have different targets.
+     * Randomly adds, removes and takes over replicas of peers' flows. The replicas get random targets, so some conflict
+     * with older local flows and replace them.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

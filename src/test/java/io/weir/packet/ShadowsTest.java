@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @KernelTest
 class ShadowsTest extends ShadowTakeoverCases {
 
-    /** Also checks that replicated flows are read back unchanged. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_replicated_flow_can_be_removed_only_by_its_owner(Family family) {

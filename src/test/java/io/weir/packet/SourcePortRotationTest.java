@@ -43,7 +43,10 @@ class SourcePortRotationTest extends SurroundedTest {
         });
     }
 
-    /** The target's RST frees the port at once, so only the rotation keeps the next connection from using it. */
+    /**
+     * Sends a SYN, answers it with the target's RST, and returns the NAT source port that was used. The RST frees the
+     * port at once. So without port rotation, the next connection could get the same port.
+     */
     private static int portOfRefusedConnection(DataPath path, Hook hook, Translated packets) {
         int port = Tcp.in(
                         path.pass(hook, Side.CLIENTS, packets.syn().frame(), 0).frame())

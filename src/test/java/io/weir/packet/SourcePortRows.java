@@ -124,8 +124,8 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // The random search may miss the last free NAT ports. Age the first three flows, so
-                                    // that later flows can take their ports instead.
+                                    // The NAT port search is random, and may miss the last free ports. Let the first
+                                    // three flows idle for 3 s, so that a later flow can evict one and take its port.
                                     story.later(3);
                                 }
                             }

@@ -143,7 +143,7 @@ public final class Step {
         check(Hook.Verdict.PASSED, expected.frame());
     }
 
-    /** Expects the packet to be translated and passed on to the kernel. The egress hook always forwards this way. */
+    /** Expects the data path to translate the packet and pass it to the kernel, as is normal at the egress hook. */
     public void translated(Packet expected) {
         countPacket(expected);
         check(Hook.Verdict.PASSED, expected.frame());

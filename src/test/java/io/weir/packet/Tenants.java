@@ -67,8 +67,7 @@ final class Tenants {
     }
 
     /**
-     * Returns two test cases: the one that {@link #row} creates, and a variant that handles the target's packets at TC
-     * egress.
+     * Like {@link #row}, but adds a second test case in which the TC egress hook handles the target's packets.
      *
      * @param others further reason codes that the data path must count in both cases
      */

@@ -153,8 +153,9 @@ final class TwoMastersRows {
     }
 
     /**
-     * Returns a test case for a packet that only resembles another VRRP master's announcement. A later neighbour
-     * solicitation must pass. After a real announcement, the data path would drop it.
+     * Builds a test case in which the data path must not mistake a packet for another VRRP master's announcement. The
+     * case sends the packet, and then checks that neighbour solicitations still pass. A real announcement would block
+     * them.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

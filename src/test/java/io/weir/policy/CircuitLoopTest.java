@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open phase should admit 3 connections. The breaker reads its counters only once a second, so it can
-        // admit one more second of traffic. That is a quarter of the clients' 20 connections per second.
+        // Each half-open phase should admit 3 connections, but may admit 5 more. The breaker reacts up to one second
+        // late. In that second, clients open 20 connections, and the target gets a quarter of them.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -88,7 +88,7 @@ class DrainTest {
     }
 
     @Test
-    void a_drain_has_a_deadline_while_running_and_an_end_time_afterwards() {
+    void a_running_drain_has_a_deadline_and_a_finished_drain_has_an_end_time() {
         assertThat(state("DRAINING").endedAt()).isEmpty();
         assertThat(state("DRAINING").nextChange()).hasValue(DEADLINE);
         for (String name : List.of("COMPLETED", "TIMED_OUT", "CANCELLED")) {

@@ -37,16 +37,16 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Each of the four targets should have 100 connections. The third target lacks 50 and the fourth lacks 100, so
-        // the rebalance gives them the weights 50 and 100. With the least-connections algorithm (argument true), these
-        // two targets keep their configured weight of 7.
+        // Each target should have 100 connections, so the last two are short by 50 and 100. These shortfalls become
+        // their weights. steering(true) is for the least-connections algorithm, where both keep their configured weight
+        // of 7.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
-    void a_rebalance_reduces_the_resets_of_all_targets_proportionally_to_fit_the_limit() {
+    void a_limit_on_connection_resets_is_divided_proportionally_among_the_targets() {
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
         assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
         assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);

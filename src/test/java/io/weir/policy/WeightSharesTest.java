@@ -18,7 +18,7 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // There is one exception: if no target is usable, the sum must be 0.
+        // If no target is usable, the effective weights must add up to 0 instead.
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

@@ -53,7 +53,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_tcp_check_attempts_a_MySQL_login_after_sending_a_PROXY_header() throws Exception {
+    void a_tcp_check_of_a_MySQL_server_sends_the_PROXY_header_before_it_logs_in() throws Exception {
         Proxy proxy = ConfigFile.parse("""
                 {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
                 """, "weir.edn").proxies().getFirst();
@@ -88,8 +88,7 @@ class DatabaseChecksTest {
             """)
     void a_MySQL_check_without_a_configured_user_passes_even_if_the_login_is_refused(
             String keys, String methods, int error, String answerLengths, boolean passes) {
-        // The test cases also include server errors, such as 1040 (too many connections). These must fail the health
-        // check.
+        // A server error such as 1040 (too many connections) must still fail the check.
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);

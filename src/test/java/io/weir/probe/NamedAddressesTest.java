@@ -35,7 +35,7 @@ class NamedAddressesTest {
                 "ten answers without it are remembered         | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2    | 2 | 1",
                 "after eleven it is forgotten                  | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2 | 2 | ''"
             })
-    void recent_dns_answers_determine_which_addresses_of_a_name_are_used(
+    void the_addresses_of_a_host_name_come_from_its_last_few_dns_answers(
             String why, String answers, String used, String former) {
         NamedAddresses addresses = NamedAddresses.NONE;
         for (String answer : answers.split(", ")) {

@@ -91,8 +91,8 @@ class ProcessReaperTest {
     }
 
     /**
-     * Whether the process is running, judged by whether it has an executable. isAlive() is unsuitable, because it is
-     * also true for a zombie process.
+     * Whether the process is running. isAlive() is also true for a zombie, so check that the process still has an
+     * executable.
      */
     private static boolean isRunning(ProcessHandle process) {
         return process.info().command().isPresent();

@@ -57,7 +57,7 @@ class ScheduleTest {
     }
 
     @Test
-    void at_most_about_two_thousand_new_tasks_start_per_second() {
+    void new_tasks_are_rate_limited_to_about_2000_per_second() {
         schedule.setTasks(many(10_000, Duration.ofSeconds(10)), 0);
         assertThat(pass(0, 1000).stream().map(Turn::key).distinct()).hasSizeBetween(1900, 2100);
     }

@@ -89,7 +89,7 @@ class RunnerTest {
     }
 
     @Test
-    void each_class_is_scheduled_once_and_lab_tests_are_taken_only_from_the_front() {
+    void each_test_class_is_dequeued_once_and_take_from_back_returns_no_lab_tests() {
         Schedule schedule = new Schedule(List.of(RunnerTest.class, Passing.class, Lab.class));
         assertThat(schedule.takeFromBack()).contains(RunnerTest.class);
         assertThat(schedule.takeFromBack()).isEmpty();
@@ -181,7 +181,7 @@ class RunnerTest {
     static class Passing {
         @Test
         void passes() throws Exception {
-            new ProcessBuilder("cat").inheritIO().start().waitFor(); // would hang if stdin were the runner's pipe
+            new ProcessBuilder("cat").inheritIO().start().waitFor(); // cat hangs if stdin is an open pipe
             System.out.print("output without a line break");
         }
 

@@ -55,8 +55,8 @@ final class Schedule {
     }
 
     /**
-     * Takes the last test class from the queue. Returns empty for a lab test: other JVMs run those, and one more in
-     * parallel would overload a small machine.
+     * Takes the last test class from the queue, unless it is a lab test. Lab tests are left to the other JVMs, because
+     * too many parallel lab tests would overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

@@ -320,8 +320,8 @@ final class FactNode implements Process {
     }
 
     /**
-     * Returns one kind of cluster-wide state of a target, such as its health. Returns empty if this node is configured
-     * not to share that kind of state.
+     * Returns a target's shared state, such as its health. Returns empty if this node has disabled sharing for {@code
+     * kind}.
      */
     Optional<SharedFact> fact(ProxyTarget target, Kind kind) {
         return exchange.fact(new FactKey(target, kind)).filter(_ -> shares(kind));

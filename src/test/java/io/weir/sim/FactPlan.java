@@ -145,7 +145,7 @@ final class FactPlan {
         orphans.put(dead, connections);
     }
 
-    /** Removes and returns the connections of a dead node, for the node that claims them. */
+    /** Simulates a takeover: removes a dead node's connection counts and returns them. */
     Map<ProxyTarget, Long> claim(NodeId dead) {
         return Optional.ofNullable(orphans.remove(dead)).orElse(Map.of());
     }

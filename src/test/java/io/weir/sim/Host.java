@@ -4,8 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Random;
 
 /**
- * The environment of a {@link Process}: clocks, random numbers and the network. A process knows nothing else of the simulated
- * world.
+ * Provides a simulated {@link Process} with clocks, random numbers and a network. The process has no other access to
+ * the simulation.
  */
 public interface Host {
 

@@ -255,7 +255,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void a_config_revision_is_stored_on_all_nodes_if_acknowledged_and_on_none_if_refused() {
+    void all_nodes_store_an_accepted_configuration_and_no_node_stores_a_refused_one() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);

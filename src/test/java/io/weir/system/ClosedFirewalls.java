@@ -49,14 +49,15 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     /**
-     * Whether this test can make a node report {@code connections_fail} for the service. It cannot in these cases:
+     * Whether a node should report {@code connections_fail} when the servers' firewalls reject this service's
+     * clients. No report is expected in these cases:
      *
      * <ul>
-     *   <li>Direct server return: Weir does not see the servers' refusals.
-     *   <li>A port range: Weir ignores the refusals.
-     *   <li>A circuit breaker: it takes the servers out of service, so the node reports a different problem.
-     *   <li>The servers run on the nodes, or the NAT source address is the node's own: the firewall cannot tell clients
-     *       from health checks.
+     *   <li>With direct server return, Weir does not see the servers' RSTs.
+     *   <li>With a port range, Weir ignores the RSTs.
+     *   <li>A circuit breaker takes the servers out of service, so the node reports a different problem.
+     *   <li>The firewall cannot tell clients from health checks. This happens if the servers run on the nodes,
+     *       or if source NAT uses the node's own address.
      * </ul>
      */
     private static boolean isReportable(Service service) {

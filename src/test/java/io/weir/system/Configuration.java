@@ -54,7 +54,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The TCP idle timeout with {@link Feature#SHORT_TIMEOUTS}. */
     static final int IDLE_TIMEOUT_SEC = 5;
 
-    /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
+    /** The index of the server that is missing from the configuration {@link Version#SERVER_REMOVED}. */
     static final int REMOVED = 1;
 
     /** Source routes can use a host name, which resolves to this address. No test client has this address. */
@@ -262,9 +262,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // List the route's shared target file only once, in place of one server: server 2 for
-                        // BY_SOURCE, and server 0 for other routes. Server 1 is unsuitable, because the test can remove
-                        // it.
+                        // Several servers share one target file, but the configuration must list the file only once. So
+                        // keep only the entry of server 0 (server 2 for BY_SOURCE). Avoid server 1, because the test
+                        // can remove it.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -66,10 +66,7 @@ final class Counts {
                                 sockets));
     }
 
-    /**
-     * Whether the connection uses the proxy and the target named in {@code row}, which is part of an admin API
-     * response.
-     */
+    /** Whether the connection has the same proxy and target as this row of an admin API response. */
     static boolean belongsTo(Connection connection, JsonNode row) {
         Connection.Plan plan = connection.plan;
         return connection.server != Connection.NO_SERVER

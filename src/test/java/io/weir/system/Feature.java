@@ -148,7 +148,7 @@ enum Feature {
 
         /** Like {@link #EVENT}, but for operations that were added after the last Weir release, such as a rebalance. */
         NEWER_EVENT,
-        /** A fault in a node's files or configuration revisions. */
+        /** An event such as a typo in an access list, a lost state file, or a configuration rollback. */
         ACCIDENT,
         MODE,
         FAMILY,
@@ -190,10 +190,7 @@ enum Feature {
         this.keys = keys;
     }
 
-    /**
-     * Returns the features that this feature requires. If one is missing, Weir rejects the configuration or this
-     * feature has no effect.
-     */
+    /** Returns this feature's prerequisites. Without them, the feature is either invalid or useless. */
     List<Feature> needs() {
         return switch (this) {
             case THREE_NODES, SOURCE_NETWORKS -> List.of(BGP);
@@ -214,16 +211,17 @@ enum Feature {
         };
     }
 
-    /** The features that cannot be combined with this one. Each pair is listed once. */
+    /** Returns the features that conflict with this one. If A lists B, then B does not also list A. */
     private List<Feature> excludes() {
         return switch (this) {
-            // BGP excludes:
-            // - NAT, because the servers would need connection marks to route each reply through the right node.
-            // - SOURCE_ADDRESSES, because a BGP setup already gives each node its own source addresses.
-            // - The other four, because they need a VIP that is assigned to a node. With BGP, VIPs are only routed.
+            // BGP cannot be combined with these features:
+            // - NAT: the servers would need connection marks to route each reply through the right node.
+            // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
+            // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // Weir rejects these features with DSR, except for SERVER_RESETS. That one is excluded because a server's
-            // RST bypasses Weir, which would count the connection as open for minutes.
+            // DSR excludes:
+            // - SERVER_RESETS. A server's RST bypasses Weir, so Weir would count the connection as open for minutes.
+            // - The other features, because Weir does not support them with DSR.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
             // address, so a packet sent to the VIP from one node would never reach the other node.
@@ -255,8 +253,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. Every feature must let some of a service's
-     * connections through.
+     * Whether this feature makes Weir refuse the given connection. When adding a case, make sure that it does not
+     * refuse all connections of a service.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -83,8 +83,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // During a failover, also accept a node's own address as the NAT source. A wildcard listener normally uses the
-        // VIP, but the new master may not have noticed yet that it holds the VIP.
+        // A wildcard listener normally uses the VIP as its NAT source address. Just after a failover, the new master
+        // may not have detected the VIP yet, and uses its own address instead. Accept that address too.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -173,8 +173,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Table-based persistence is not checked for LISTED_CLIENTS, which test the access lists. They may open several
-        // connections before Weir has stored their server in the table.
+        // Do not check table-based persistence for the clients that test the access lists. Such a client may open
+        // several connections before Weir has stored its persistence entry.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -193,11 +193,11 @@ record Judge(History history) {
     }
 
     /**
-     * Whether two connections of one client may reach different servers despite session persistence. This is allowed if
-     * the set of targets changed in the meantime.
+     * Whether two connections of one client may reach different servers despite session persistence. They may if the
+     * targets changed after the first connection began and before both were served.
      *
-     * <p>That period ends when both connections have been served. The older one may be served last, because SNI routing
-     * delays a connection that sends no ClientHello.
+     * <p>The first connection is not always served first, because SNI routing delays a connection that sends no
+     * ClientHello.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -42,7 +42,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void ending_an_idle_connection_before_its_timeout_or_without_a_reset_is_a_violation(
+    void an_idle_connection_may_end_only_with_a_reset_after_its_timeout(
             double idle, boolean wasReset, boolean isViolation) {
         Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;

@@ -256,7 +256,7 @@ final class Node {
             BufferedReader lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
             JsonNode last = JSON.missingNode();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                if (line.startsWith("data:") || line.startsWith("{")) { // an error response is plain JSON
+                if (line.startsWith("data:") || line.startsWith("{")) { // "{" starts an error response
                     last = JSON.readTree(line.substring(line.indexOf('{')));
                     reader.accept(last);
                 }

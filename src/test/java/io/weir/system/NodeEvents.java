@@ -145,9 +145,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to make clients and servers use different masters. All hosts now use the second master, which
-            // announced the VIPs last. Expire the ARP entries on only one side (clients or servers), so that only that
-            // side can switch back to the first master. If both sides repeated ARP, they would pick the same master.
+            // Try to make clients and servers use different masters. All hosts now use the second master, because it
+            // announced the VIPs last. A host may switch back to the first master when its ARP entry expires. So expire
+            // the entries of either the clients or the servers, but not both.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

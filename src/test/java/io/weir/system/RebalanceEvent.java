@@ -30,13 +30,13 @@ import java.util.stream.Stream;
  */
 final class RebalanceEvent {
 
-    /** The long-lived connections that this event adds per service. Must be below a target's connection limit. */
+    /** How many long-lived connections to add to each service. Must be below the targets' connection limit. */
     private static final int EXTRA = 24;
 
     /**
-     * The test first closes all connections of one server. If a service still has at least this many connections per
-     * node, the rebalance must reset some. Fewer connections may already count as balanced, because Weir tolerates a
-     * difference of one.
+     * The test expects the rebalance to reset connections only if a service has at least this many per node. With
+     * fewer, even a server without connections may count as balanced, because Weir tolerates an imbalance of one
+     * connection.
      */
     private static final int ENOUGH = 6;
 
@@ -68,8 +68,8 @@ final class RebalanceEvent {
                 awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
             }
         }
-        // Rebalancing needs at least two primary servers. Skip services that have only one, which is the case if server
-        // 1 is a backup.
+        // Rebalancing needs at least two primary servers. If the second server (index 1) is a backup, the service has
+        // only one primary, so skip it.
         List<Service> services = site.scenario.services().stream()
                 .filter(service -> !isRefused(service) && !service.isBackup(1))
                 .toList();
@@ -201,8 +201,8 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the proxy's connections that have been open on the VRRP master since {@code time}. Considers only the
-     * list {@code extra}, and skips clients that run on a node.
+     * Returns the test's extra connections to this proxy that were open at {@code time} and are still open. Skips
+     * clients that run on a node, so that all returned connections pass through the VRRP master.
      *
      * <p>With BGP, returns an empty list, because the test cannot tell which node carries a connection.
      */

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Compares a node's final report of one rebalance with the configured weights and with the test's sockets. */
+/**
+ * Verifies the report that a node returns after a rebalance. The report must match the configured weights and the
+ * connections that the test has observed.
+ */
 record RebalanceResult(Configuration configuration, Service service, String proxy, JsonNode report) {
 
     /**
@@ -75,8 +78,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Whether the rebalance report accounts for all the given connections. If N of the connections go to a server, the
-     * report must show at least N for that server in the JSON field {@code field}.
+     * Counts the given connections per server, and compares the counts with a JSON field of the rebalance report.
+     * Returns false if the report's number is too low for any server.
      */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()

@@ -78,11 +78,11 @@ record Scenario(
     }
 
     /**
-     * Inserts random faults ("accidents") between the scenario's events. Scenarios with configuration revisions are
-     * rare, so they get more faults.
+     * Inserts random faults between the scenario's events. Most scenarios get at most one fault. Scenarios with
+     * configuration revisions get up to four, because such scenarios are rare.
      *
-     * <p>The method uses its own random generator and adds no other features, so that the rest of the scenario stays
-     * the same.
+     * <p>The rest of the scenario must not change. So this method uses a separate random generator, and skips faults
+     * that would need additional features.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);
@@ -187,7 +187,7 @@ record Scenario(
         return services.getFirst().serverNet();
     }
 
-    /** Returns the server, 0 or 1, that an event affects. The choice does not depend on the other events. */
+    /** Chooses whether an event affects server 0 or server 1. The choice depends only on the seed and the event. */
     int victim(Feature event) {
         return choice(event, 2);
     }

@@ -96,7 +96,10 @@ final class Server implements AutoCloseable {
         }));
     }
 
-    /** Accepts no connection for a time. */
+    /**
+     * Simulates a busy server. The server accepts one more connection per listening socket, and then pauses until
+     * {@code time} has passed.
+     */
     void beBusy(Duration time) {
         busyUntilNanos = System.nanoTime() + time.toNanos();
     }

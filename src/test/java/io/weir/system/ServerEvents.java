@@ -22,10 +22,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Disrupts backend servers during a test, for example by a crash or a drain. Each service has its own servers, numbered
- * from 0. A disruption lasts until the affected servers are back in use.
+ * Disrupts backend servers during a test, for example by crashing or draining them, and then puts them back in use.
  *
- * @param server the number of the server to disrupt in every service
+ * @param server the index of the server to disrupt. For example, 0 selects the first server of every service
  */
 record ServerEvents(Site site, History history, int server) {
 
@@ -43,10 +42,10 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
         Period changes = changes();
         Period ending = mayEnd(ends);
-        // New connections may be refused in three periods:
-        // - "down" lasts until the server returns. It applies if there is neither a health check nor a retry.
-        // - "undetected" lasts until the health checks notice the failure. It applies if there is no retry.
-        // - The third is the moment of the failure. It always applies, because the server's accept queue is lost.
+        // How long new connections may be refused depends on the service:
+        // - With retries: only at the moment of the failure, when the server's accept queue is lost.
+        // - With health checks but no retries: until the checks detect the failure.
+        // - With neither: until the server returns.
         Period down =
                 history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
         Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));
@@ -73,7 +72,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Retries never go to an inactive backup, so they need two primary servers. Server 0 is always a primary.
+        // A retry needs a second primary server besides server 0, because Weir never retries on an inactive backup.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

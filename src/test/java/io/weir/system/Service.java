@@ -161,9 +161,8 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>A source address must be able to fail over. On a single switch, Weir uses a VIP as the source. If no VIP is in
-     * the targets' address family, Weir would use the node's own address, which does not move. So an explicit address
-     * is needed.
+     * <p>On a single switch, Weir normally uses a VIP as the source. But with, say, only IPv4 VIPs and IPv6 targets,
+     * Weir would use the node's own address, which cannot fail over. Such a proxy needs an explicit address.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Minimizes a failed scenario by removing services, events and features while the same invariant still fails. */
+/** Minimizes a failed scenario. Removes services, events and features that are not needed to reproduce the failure. */
 final class Shrinker {
 
     private final Function<Scenario, Outcome> trial;

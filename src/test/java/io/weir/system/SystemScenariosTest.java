@@ -100,7 +100,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void scenarios_for_an_earlier_weir_version_omit_the_newer_source_networks_setting() {
+    void scenarios_for_the_last_release_do_not_use_the_source_networks_setting() {
         assertThat(scenarios(50)).anyMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
         assertThat(scenarios(50).map(Scenario::withReleasedKeysOnly))
                 .noneMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));

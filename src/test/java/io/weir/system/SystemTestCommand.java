@@ -86,8 +86,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>With {@code --against}, an earlier Weir version is tested, so the scenario omits newer configuration keys. It
-     * also omits faults that need newer commands, such as damaged files. {@code --accidents} keeps those faults.
+     * <p>{@code --against} tests an older Weir version, so the scenario then avoids new configuration keys. Some
+     * faults, such as damaged files, need commands that the older version lacks. They are skipped unless {@code
+     * --accidents} is given.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

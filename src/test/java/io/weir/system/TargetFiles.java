@@ -55,7 +55,7 @@ record TargetFiles(Site site) {
     /**
      * Writes all target files.
      *
-     * @param isComplete whether a service's files list all its servers. If not, they omit server 1
+     * @param isComplete returns true to list all servers of a service, or false to omit server 1
      */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {

@@ -65,10 +65,7 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
-    /**
-     * Sets which client the access lists should now block. The test uses two clients, and the other one must still be
-     * served.
-     */
+    /** From now on, expects the access lists to block this test client and to allow the other one. */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
     }

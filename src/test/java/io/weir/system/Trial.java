@@ -72,8 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run undisturbed. Failures in the last {@code History.LEAD_SECONDS} before a disruption are ignored,
-     * so the wait must be longer than that to detect any.
+     * Lets traffic run undisturbed. The wait must exceed {@code History.LEAD_SECONDS}, because the test ignores
+     * failures that happen within that time before the next disruption.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -27,8 +27,8 @@ final class Violation extends RuntimeException {
         DENIED_ARE_NOT_SERVED,
         CLIENT_ADDRESS_IS_CORRECT,
         /**
-         * A connection goes to an eligible server of its route. Drained, down and removed servers are ineligible, and
-         * so are backups that are not in use.
+         * A connection goes to a server of its route. That server must not be drained, down, removed or an inactive
+         * backup.
          */
         SERVER_IS_ELIGIBLE,
         PERSISTENCE_HOLDS,

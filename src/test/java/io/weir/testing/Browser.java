@@ -27,8 +27,8 @@ public final class Browser implements AutoCloseable {
     private static final int OPEN_STARTUP_URLS = 4;
 
     /**
-     * The Chromium features that are disabled to save CPU time. They preload parts of the browser's user interface, or
-     * create a process or a frame for each page.
+     * The tests disable these Chromium features to save CPU time. Some of the features preload the browser's user
+     * interface. Others create a process or a frame for each page.
      */
     private static final List<String> COSTLY_FEATURES = List.of(
             "WebUIOmniboxPopup",

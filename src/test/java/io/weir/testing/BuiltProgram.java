@@ -32,7 +32,7 @@ public final class BuiltProgram {
         return words;
     }
 
-    /** Like {@link #words}, but runs the weir that was built in another Git working directory, {@code checkout}. */
+    /** Returns the command line that runs the Weir build in the given Git checkout. */
     public static List<String> wordsOf(Path checkout, String... arguments) {
         Path target = checkout.resolve("target").toAbsolutePath();
         List<String> words = new ArrayList<>(

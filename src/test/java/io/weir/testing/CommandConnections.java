@@ -46,8 +46,8 @@ final class CommandConnections {
     private static final class Handler extends URLStreamHandler {
 
         /**
-         * A dummy URL, created before this class replaces the JDK's HTTP handler. It gives {@link #withOriginalHandler}
-         * access to that handler.
+         * A dummy URL that keeps a reference to the JDK's original HTTP handler, for {@link #withOriginalHandler}. The
+         * URL must be created before this class is installed as the new handler.
          */
         private final URL original;
 

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** A fake source of failed connections, which the test supplies. */
+/** A fake that reports the connection failures that a test adds to it. */
 public final class FakeFailures implements FailureSource {
 
     public final Queue<FailedConnection> waiting = new ConcurrentLinkedQueue<>();

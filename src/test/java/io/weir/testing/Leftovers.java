@@ -50,8 +50,8 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // Also remove the files that the test's nodes left in /run/weir. Match "name" anywhere in the file name,
-        // because these files are named after the path of the node's bpffs directory.
+        // Also remove the test's files in /run/weir. Their names contain a whole bpffs path, so the test's name can
+        // appear in the middle.
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

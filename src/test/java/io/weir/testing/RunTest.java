@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class RunTest {
 
     @Test
-    void a_harmless_error_of_ip_link_is_removed_from_the_command_output() {
+    void a_harmless_ip_link_error_is_filtered_from_the_output() {
         // Provoke the harmless error "Peer netns reference is invalid". "ip link" prints it if a network namespace is
         // only partly created.
         String output = Run.command("unshare", "--mount", "--net", "sh", "-ec", """

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, then reserves heap for their actual size. Until that reservation, the memory is outside the
-     * heap budget, so only one scrape may read at a time.
+     * Reads the metrics, and charges their size to the heap budget. The size is known only after reading. This method
+     * is synchronized, so that at most one scrape holds memory that has not been charged yet.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

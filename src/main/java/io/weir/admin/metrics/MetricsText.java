@@ -52,9 +52,9 @@ final class MetricsText {
     }
 
     /**
-     * The output can be hundreds of megabytes, so it is produced in chunks.
+     * Formats the metrics in chunks, because the output can be hundreds of megabytes.
      *
-     * @param parts receives all chunks except the last. A chunk is valid only during the call
+     * @param parts receives all chunks except the last. It must not keep the buffer, which is reused
      * @return the last chunk
      */
     static byte[] write(List<MetricFamily> families, Format format, Consumer<ByteBuffer> parts) {

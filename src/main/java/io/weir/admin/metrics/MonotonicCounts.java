@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Keeps published counters from decreasing. The data path stores a target's counters in an array slot. If the target
- * moves to another slot, its counters restart at 0. This class then adds the old slot's last values to the new ones.
+ * Keeps published counters from decreasing. The data path stores a target's counters in an array slot, and they restart
+ * at 0 if the target moves to another slot. This class hides the restart by adding the previous values.
  *
- * <p>The counters of one slot are called a row. If any counter in a row decreases, the whole row is treated as reset.
+ * <p>If one counter of a slot decreases, all counters of that slot (a "row") are assumed to have restarted.
  *
- * @param <K> the key of a published counter, for example a target
- * @param <S> the data path's slot for the counter; a key can have several slots at once
+ * @param <K> what is being counted, for example a target
+ * @param <S> the id of a slot; one key can use several slots at once
  */
 final class MonotonicCounts<K, S> {
 
@@ -20,8 +20,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * How many discovered targets (from files or SRV records) keep their counts after removal. The separate limit stops
-     * them from evicting the counts of configured targets.
+     * Like {@link #REMEMBERED}, but for targets from files or SRV records. They have their own limit, so that they
+     * cannot evict the counts of configured targets.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
@@ -41,7 +41,7 @@ final class MonotonicCounts<K, S> {
     /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
     private static final class Account<S> {
 
-        /** The sum of the last values of all data path counters that have since been removed or reset. */
+        /** When a data path counter is removed or reset, its last value is added to this total. */
         private final long[] carried;
 
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
@@ -105,7 +105,7 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
         account.lastScrape = currentScrape;
-        // Never clear the flag: a target removed from the configuration is reported until its connections end.
+        // Keep the flag set. A removed target is still scraped until its connections end, with isConfigured false.
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }

@@ -41,7 +41,7 @@ final class TrafficMetrics {
 
     /** @param later a snapshot that was taken after the counters were read */
     private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
-        /** Whether a target has kept its index in the data path during the scrape. */
+        /** Whether this BPF map index still belonged to the same target after the counters were read. */
         boolean hasKept(int index, Endpoint target) {
             return later.targets() == snapshot.targets()
                     || target.equals(later.targets().get(index));
@@ -79,7 +79,7 @@ final class TrafficMetrics {
                         () -> times, new Labels(handshakes.labels(), target.scopedAddress(), target.portText())));
     }
 
-    /** Matches the targets in the configuration, excluding those discovered from a file or SRV records. */
+    /** Returns a filter for statically configured targets. It rejects targets from files or SRV records. */
     private static Predicate<Endpoint> configured(Snapshot snapshot) {
         if (snapshot.proxies().stream().noneMatch(status -> TargetSource.isUsedBy(status.proxy()))) {
             return _ -> true;

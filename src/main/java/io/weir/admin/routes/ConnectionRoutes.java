@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int PAGE = 100;
 
     /**
-     * The cursor for the first page; it sorts before all connections. Passing a cursor makes the node cache its scan of
-     * the flow table for the following pages.
+     * The cursor for the first page; it sorts before all connections. Without a cursor, the node would not cache its
+     * scan of the flow table for the following pages.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

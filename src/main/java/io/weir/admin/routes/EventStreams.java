@@ -124,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices wait here until all route changes are sent, because a route change may have caused them. */
+        /** Notices that wait to be sent. Route changes are sent first, because a route change can cause a notice. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {

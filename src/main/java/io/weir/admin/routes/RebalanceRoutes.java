@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Send a keep-alive line, to detect a disconnected caller before more connections are reset. This extra
-            // write is needed because TCP reports a disconnect only on the second write.
+            // Check that the caller is still connected before resetting more connections. After a disconnect, the first
+            // TCP write still succeeds, so it takes this extra write to get the error in time.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

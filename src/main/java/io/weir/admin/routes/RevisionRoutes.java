@@ -27,8 +27,8 @@ public record RevisionRoutes(ManagedNode node) {
     /**
      * One configuration revision.
      *
-     * @param state "running", "refused", "earlier", "lost" (discarded after a network partition), or "aside"
-     *     (discarded, but harmless or acknowledged by an operator)
+     * @param state "running", "refused", "earlier", "lost" or "aside". A "lost" revision was discarded after a network
+     *     partition. It is shown as "aside" if the loss is harmless or an operator has acknowledged it
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}

@@ -150,7 +150,7 @@ public record Route(
         });
     }
 
-    /** The path as a regular expression with named groups. A source may contain a slash, as in 10.0.0.0/8. */
+    /** The path as a regex with named groups. Only the parameter "source" may contain a slash, as in 10.0.0.0/8. */
     private String pattern() {
         return path.replace("{source}", "(?<source>.+?)").replaceAll("\\{(\\w+)}", "(?<$1>[^/]+)");
     }

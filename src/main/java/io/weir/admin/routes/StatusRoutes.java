@@ -240,7 +240,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /** Lists the host settings that block traffic. All but IP forwarding are cached for up to 30 s. */
+    /** Lists host settings that block traffic. Results are cached for up to 30 s, except for IP forwarding. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

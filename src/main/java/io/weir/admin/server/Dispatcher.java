@@ -62,7 +62,7 @@ final class Dispatcher {
 
     private void dispatch(Context context) {
         Caller caller = Caller.of(context);
-        // Reject X-HTTP-Method-Override. Javalin obeys it, and would report a method that was not authorized.
+        // Javalin lets this header change the HTTP method, but Weir authorizes only the original method.
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             String message = "the header " + Header.X_HTTP_METHOD_OVERRIDE
                     + " is not supported; send the request with the intended method";

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The default targets of a proxy, or the targets of one of its routes. Explains each target's effective weight. */
+/** Explains the effective weights in one target group: either a proxy's default group or a route's group. */
 record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> targets, ManagedNode node) {
 
     static List<PoolStatus> of(ProxyStatus status, ManagedNode node) {

@@ -63,7 +63,7 @@ public final class Views {
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
 
-    /** Names the predefined OpenAPI schema of a response field, such as a part of the configuration. */
+    /** Assigns a predefined OpenAPI schema, such as "Proxy", to a response field. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.RECORD_COMPONENT)
     public @interface ConfigShape {

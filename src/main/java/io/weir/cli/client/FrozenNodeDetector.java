@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 
 /**
  * Detects a frozen node by probing it while a request is pending. A frozen node's kernel still accepts connections, so
- * the request would hang. A short request timeout is no option, as some requests take a minute.
+ * the request would hang. A short timeout would not work, because some requests take a minute.
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

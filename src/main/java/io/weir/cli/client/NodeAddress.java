@@ -224,7 +224,7 @@ public record NodeAddress(
         };
     }
 
-    /** The JDK reports a wrong host name with a plain CertificateException that has no cause. */
+    /** Detects a host name mismatch. For this error, the JDK throws a plain CertificateException without a cause. */
     private static boolean isForAnotherName(CertificateException refused) {
         return refused.getClass() == CertificateException.class && refused.getCause() == null;
     }

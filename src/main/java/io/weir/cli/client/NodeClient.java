@@ -140,7 +140,7 @@ public final class NodeClient {
         return http.getInputStream();
     }
 
-    /** Runs a request on another thread. The result fails if the node is frozen. */
+    /** Runs a request on another thread. The future fails if the node stops answering liveness probes. */
     private <T> CompletableFuture<T> start(boolean isChange, Callable<T> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         Thread sender = Thread.ofPlatform().daemon().start(() -> {

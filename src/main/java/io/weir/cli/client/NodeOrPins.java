@@ -20,7 +20,7 @@ public final class NodeOrPins extends NodeOptions {
             description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
-    /** Whether -c names a configuration file to validate, rather than the file of the running node. */
+    /** True if the command validates the file given with -c. That file need not belong to the running node. */
     private boolean checksFile;
 
     public void config(FileArgument argument) {

@@ -50,8 +50,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // Use a special summary if the proxies come from stored revisions. The usual one would say "no proxy", and
-            // packaging/lifecycle.sh would then assume that starting Weir interrupts traffic.
+            // Do not print "no proxy" if the proxies come from stored revisions. packaging/lifecycle.sh searches for
+            // that text, and would refuse to start Weir to avoid interrupting traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             String summary = isJoined

@@ -55,8 +55,8 @@ final class DetachCommand extends CliCommand {
     }
 
     /**
-     * Returns the pin path from a configuration file. If the file has errors, this method throws instead of using the
-     * default path, which could belong to another node. One of the errors may be a misspelled {@code :pin-path}.
+     * Reads the pin path from a configuration file. Never uses the default path if the file has errors: the key {@code
+     * :pin-path} may be misspelled, and the default path may belong to another node.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

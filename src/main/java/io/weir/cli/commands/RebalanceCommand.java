@@ -105,7 +105,7 @@ final class RebalanceCommand extends NodeCommand {
             markFailedIf(view.status() != RebalanceStatus.BALANCED);
             return false;
         }
-        // Compute how many progress lines should have been printed by now. One extra line follows the last reset.
+        // Print PROGRESS_LINES lines at even steps of progress, and one more once all planned resets are done.
         long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
                 ? PROGRESS_LINES + 1
                 : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());

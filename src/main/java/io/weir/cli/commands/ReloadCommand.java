@@ -97,7 +97,7 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** Warns if the -c file differs from the running configuration, because a node reloads only its own file. */
+    /** A node reloads only the file that it was started with. Warns if the -c file has a different configuration. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // a pipe can be read only once, and it was already read to get the node's address

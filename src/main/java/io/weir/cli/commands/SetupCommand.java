@@ -287,8 +287,8 @@ final class SetupCommand extends CliCommand {
     }
 
     /**
-     * Builds this host's setup from the inviting node's {@code weir setup} options. Weir configures keepalived only for
-     * two nodes, so the result is empty for a larger VRRP cluster.
+     * Builds this host's setup by reusing the {@code weir setup} options of the node that invited it. Returns empty for
+     * a VRRP cluster of more than two nodes, where the operator must configure keepalived manually.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

@@ -74,7 +74,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Throws if the user named an existing target without its port, a form that "weir drain" accepts. */
+    /** Throws if the user omitted an existing target's port. That is a likely mistake, as "weir drain" allows it. */
     private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

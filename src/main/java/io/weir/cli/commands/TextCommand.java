@@ -34,7 +34,7 @@ abstract class TextCommand extends NodeCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /** Captures control characters between EDN tokens as group 1. Strings and comments match without a capture. */
+    /** Finds control characters in EDN text (group 1). The first two alternatives skip strings and comments. */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -51,8 +51,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a backup of a revision's configuration and access lists. Control characters between tokens become spaces,
-     * because the CLI would escape them and thus print invalid EDN.
+     * Returns a backup of a revision's configuration and access lists, as EDN. Replaces control characters between
+     * tokens with spaces. Otherwise the CLI would print them as escape sequences, which are syntax errors there.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

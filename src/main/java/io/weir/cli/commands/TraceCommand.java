@@ -133,10 +133,10 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return does not change a packet's addresses, so print the chosen target instead of the new
-        // addresses. Two other kinds of packets also have unchanged addresses, but no target is printed for them:
-        // - A packet that Weir has fragmented. Weir translates the fragments, not the original packet.
-        // - An ICMP error. It may be going to the client, not to the target.
+        // For direct server return (DSR), print the chosen target. A DSR packet is recognized by its unchanged
+        // addresses. Exclude two other cases in which the addresses do not change:
+        // - Fragmentation: Weir translates the fragments, not the original packet.
+        // - ICMP errors: they may be going to the client, not to the target.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

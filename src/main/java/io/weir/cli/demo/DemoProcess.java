@@ -62,7 +62,7 @@ final class DemoProcess {
 
     void awaitCondition(BooleanSupplier condition) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-        // Read hasEnded before the condition, because the last output of the process may still fulfil it.
+        // Test the condition once more after the process has ended, so that its last output is not missed.
         for (boolean hasEnded = false; !condition.getAsBoolean(); hasEnded = !reader.isAlive()) {
             if (hasEnded || System.nanoTime() - deadline > 0) {
                 throw failure(hasEnded ? "ended" : "timed out");

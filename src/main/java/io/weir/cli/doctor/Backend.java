@@ -38,7 +38,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
         return List.copyOf(backends.values());
     }
 
-    /** Like {@link #of(Desired)}, but a target that is configured twice is returned twice. */
+    /** Returns the backends of all proxies. Unlike {@link #of(Desired)}, this method keeps duplicates. */
     static Stream<Backend> ofEachProxy(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(proxy -> proxy.targets().flatMap(target -> of(target, proxy, desired.settings())));
@@ -61,7 +61,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
         return proxy.listen().protocols().contains(Protocol.TCP);
     }
 
-    /** Reports a problem if the kernel could not resolve the MAC address. Send a packet to the backend first. */
+    /** Reports a problem if the backend's MAC address is unresolved. Call this after sending the backend a packet. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

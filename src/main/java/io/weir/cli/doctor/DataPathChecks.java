@@ -118,7 +118,8 @@ public final class DataPathChecks {
     }
 
     /**
-     * Checks flow table usage and packet counters. Table sizes are halved, because a connection counts as two entries.
+     * Checks how full the flow table is, and warns about packet counters that indicate a problem. {@code flows} counts
+     * two entries per connection.
      */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Runs all checks of {@code weir doctor}, which cover everything between clients and backends on this host. */
+/** Runs all checks of {@code weir doctor}, such as those of the kernel, the data path, the VIPs and the backends. */
 public final class Doctor {
 
     private final KernelChecks kernel = new KernelChecks(Path.of("/"));

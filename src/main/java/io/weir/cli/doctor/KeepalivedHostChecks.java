@@ -25,10 +25,10 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches a command that runs a script in /usr/libexec/keepalived. SELinux lets only those keepalived scripts read
-     * the BPF file system.
+     * Matches a command that executes a script in /usr/libexec/keepalived. Under SELinux, a keepalived script must be
+     * in that directory to read the BPF file system.
      *
-     * <p>"sh -c SCRIPT" matches. "sh SCRIPT" does not, because the shell then only reads the script, without an exec.
+     * <p>The script must be started with exec. So "sh -c SCRIPT" matches, but "sh SCRIPT" does not.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 

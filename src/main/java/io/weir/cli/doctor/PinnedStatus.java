@@ -111,8 +111,8 @@ public final class PinnedStatus {
     }
 
     /**
-     * Rebuilds the listeners' port ranges. The BPF map splits each range into several entries. In the result, each
-     * range has the key of its first entry.
+     * The BPF map stores a listener's port range as several entries. This method merges them back into one range, and
+     * returns that range under the first entry's key.
      */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();

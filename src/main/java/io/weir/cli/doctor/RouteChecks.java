@@ -127,8 +127,8 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
     }
 
     /**
-     * Whether Weir can translate a backend's reply on the interface where it arrived. It can on the interface that
-     * leads to the backend, and on any interface where the proxy does not listen.
+     * Whether a backend's reply arrived where Weir can translate it. The interface that leads to the backend always
+     * works. Another interface works only if the proxy does not listen on it.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Checks that the systemd service can start with a configuration, now and at the next boot. Only root can test whether
- * the service's user may read a file.
+ * Checks that the systemd service can start with a configuration, now and at the next boot. Checking the service user's
+ * access to files requires root.
  */
 public final class ServiceChecks {
 
@@ -66,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists all files and ports that the service cannot use, including non-fatal cases. */
+    /** Lists the files and ports that the systemd service cannot use, even if it can start without them. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -77,8 +77,8 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // A missing notify FIFO must be checked, as the service may have to create it. Skip an existing FIFO, which
-        // keepalived may own.
+        // If keepalived's notify FIFO is missing, check that the service is allowed to create it. Do not check an
+        // existing FIFO, because keepalived may own it.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

@@ -25,12 +25,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Tests that backends accept connections from the full NAT source addresses. Health checks cannot detect a firewall
- * that blocks these addresses, because they use the host's own address.
+ * Tests that backends accept connections from the full NAT source addresses. Health checks connect from the host's own
+ * address, so they would miss a firewall that blocks only the NAT addresses.
  */
 final class SourceAddressChecks {
 
-    /** The maximum number of attempts to bind a test socket to a port on which Weir does not listen. */
+    /** The test socket must avoid Weir's listener ports. It tries up to this many ephemeral ports. */
     private static final int PORT_ATTEMPTS = 32;
 
     private final Desired desired;
@@ -69,9 +69,9 @@ final class SourceAddressChecks {
     }
 
     /**
-     * Whether replies to this source address can reach this host. The address needs a local route, which an IPv6
-     * address gets only after duplicate address detection. If an address hook is configured, the hook must also have
-     * moved the address to this host.
+     * Whether replies to this source address can reach this host. The kernel must treat the address as local; for IPv6,
+     * it does so only after duplicate address detection. If an {@code :address-hook} command is configured, that
+     * command must also have routed the address to this host.
      */
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();
@@ -97,7 +97,7 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /** Whether Weir listens on this address and port. A test socket bound there would lose its replies to Weir. */
+    /** Whether Weir listens on this address and port. If so, it would intercept replies to a test socket there. */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

@@ -28,8 +28,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     private static final Duration ROUND = Duration.ofMillis(500);
 
     /**
-     * Whether the packet is the reply to this probe. Returns false if source NAT has rewritten the probe, because the
-     * reply then says nothing about the backend's route to the client.
+     * Whether the packet is the backend's reply to this probe. The reply must be addressed to the client. A reply to a
+     * NAT address does not count, because it does not test the backend's route to the client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

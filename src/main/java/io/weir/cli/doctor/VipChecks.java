@@ -42,7 +42,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** The number of polls for an ARP reply: enough for the kernel to resend its request once. */
+    /** Wait 1.2 s for an ARP reply, so that the kernel has time to retry once. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);

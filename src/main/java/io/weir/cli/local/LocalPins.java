@@ -30,7 +30,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Accesses a node of this host directly, through the BPF objects pinned under {@code pinPath}. */
+/** Accesses the local Weir node directly, through the BPF objects pinned under {@code pinPath}. */
 record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Check for VIPs first, because acquiring the lock fails with advice to stop the running node. The user
-            // must move the VIPs away before stopping it.
+            // If a node is running, acquire() fails and tells the user to stop the node. But the user must move the
+            // VIPs away first, so report the VIPs before that.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

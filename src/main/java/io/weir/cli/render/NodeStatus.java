@@ -45,7 +45,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             return Optional.of("this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // fail now, to avoid waiting for the same timeout again in the next request
+                throw failed; // give up now, because the next request would only time out too
             }
             return Optional.empty(); // the command's next request will hit the same error and report it
         }

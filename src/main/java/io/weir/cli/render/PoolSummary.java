@@ -26,7 +26,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                // Fall back to the older API only on a 404. The exception lacks the HTTP status, so repeat the request.
+                // An older node answers 404. The exception hides the status, so ask again with find() to check for 404.
                 if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Collects one table of targets for each pool, and prints them all at once, because each println is a system call. */
+/** Prints a table of targets for each pool. The output is buffered, to avoid a system call for each line. */
 final class PoolTables {
 
     private final String[] headings;

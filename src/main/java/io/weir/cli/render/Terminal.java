@@ -77,7 +77,7 @@ public final class Terminal implements AutoCloseable {
         return isKnown ? new Size(Integer.parseInt(numbers[1]), Integer.parseInt(numbers[0])) : DEFAULT_SIZE;
     }
 
-    /** The lines must fit the current window size. */
+    /** Redraws the screen with these lines. The caller must make sure that they fit into the window. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(TOP_LEFT);
         // Erase each line before writing it. Erasing afterwards would remove the last character of a full-width line.

@@ -26,7 +26,7 @@ public record TrafficCounters(long nanos, List<FailureView> failures, Map<Target
     /** The part of the response that commands print. */
     record Response(List<TargetTrafficView> targets, List<FailureView> failures) {}
 
-    /** {@code opened} and {@code failed} are total numbers of connections. */
+    /** A target's running totals: opened connections, traffic volume and failed connections. */
     record Counters(long opened, VolumeView volume, long failed) {
         static final Counters ZERO = new Counters(0, new VolumeView(0, 0, 0, 0, 0, 0), 0);
     }

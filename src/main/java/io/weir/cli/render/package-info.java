@@ -1,5 +1,5 @@
 /**
- * Prints the output of commands: tables, status pages, the frames of {@code weir top} and the manual pages. Reads a
- * node through {@code client}, and does not depend on any command.
+ * Prints command output: tables, status pages, {@code weir top} screens and manual pages. This package gets its data
+ * through the {@code client} package, and does not depend on any command.
  */
 package io.weir.cli.render;

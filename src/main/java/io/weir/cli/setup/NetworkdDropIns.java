@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Finds the drop-in files of an earlier setup. They will be emptied, so networkd stops adding old addresses. */
+    /** Plans to empty the drop-in files of any earlier setup, so that networkd stops adding the old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);

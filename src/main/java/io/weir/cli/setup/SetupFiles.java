@@ -165,7 +165,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** Whether Weir will run the configuration imported from the old load balancer. False when joining a cluster. */
+    /** Whether Weir will run an imported configuration. A joining node runs the cluster's configuration instead. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }

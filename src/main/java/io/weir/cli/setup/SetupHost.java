@@ -135,7 +135,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Whether this is a directory named "bird" and owned by the user "bird", as on Debian. Weir trusts that owner. */
+    /** Detects Debian's /etc/bird by its name and owner. Weir trusts it although it belongs to the user "bird". */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)

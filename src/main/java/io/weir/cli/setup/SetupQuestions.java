@@ -133,8 +133,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Several answers may have caused the error. Repeat one question at a time, and try the next if the error
-            // recurs.
+            // Any of several answers may be wrong. Each time the same error recurs, ask for the next of them.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);

@@ -77,7 +77,7 @@ final class SetupRecord {
         return etc.resolve("weir/setup-record");
     }
 
-    /** Returns a snapshot of the changed files, each with its backup. A file that setup created has no backup. */
+    /** Maps each file that setup wrote to the path of its backup, or to empty if the file was new. */
     Map<Path, Optional<Path>> copies() {
         return new LinkedHashMap<>(copies);
     }

@@ -123,7 +123,7 @@ public final class SetupUndo {
         return daemon.equals("bird") ? SetupHost.birdFile(etc) : etc.resolve("keepalived/keepalived.conf");
     }
 
-    /** Returns the file's backup, or the file itself if setup did not change it. Empty if setup created the file. */
+    /** Returns the path that holds the file's content from before setup. Empty if setup created the file. */
     private Optional<Path> original(Path file) {
         return record.copies().getOrDefault(file, Optional.of(file));
     }
@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // Warn if keepalived checks Weir's readiness, but setup did not write keepalived.conf. The undo keeps that
-        // file, so this host could take the VIPs even if Weir has no proxies: "weir-ready" still succeeds then.
+        // The undo keeps a keepalived.conf that setup did not write. keepalived may then give the VIPs to this host
+        // although nothing serves them, because its "weir-ready" check passes even without proxies.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -167,8 +167,8 @@ public final class SetupUndo {
     /**
      * Runs all steps of the undo. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands if false, only restores the files: no commands run, and the stored state is not renamed. Pass
-     *     false for files outside /etc, where no service reads them
+     * @param runsCommands whether to also run commands and rename the state files. Pass false if the configuration is
+     *     outside /etc, because no service uses it there
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();

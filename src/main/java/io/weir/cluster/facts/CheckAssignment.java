@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Divides the health checks among the nodes, if the configuration limits how many nodes check each target. Only nodes
- * with the same targets, checks and limit divide the work among themselves. A node whose configuration differs runs all
- * of its checks itself.
+ * Decides which nodes check each target, if the configuration limits the number of checkers per target. Nodes share
+ * this work only if they have the same targets, checks and limit. A node that matches no peer runs all its checks
+ * itself.
  */
 final class CheckAssignment {
 

@@ -51,7 +51,7 @@ public final class DrainWait {
     /** For each live peer, whether it takes part in cluster-wide drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
-    /** Maps each dead or departed peer to the time at which drains stop waiting for its connections. */
+    /** A drain still waits for the connections of a peer that died or left. This maps each such peer to a deadline. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();
@@ -85,7 +85,7 @@ public final class DrainWait {
         hasUnclaimedFlows = held;
     }
 
-    /** Restores the drains after a restart. They wait until the given peers rejoin or a timeout expires. */
+    /** Restores the drains after a restart. No drain completes until these peers rejoin or a timeout expires. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -115,8 +115,8 @@ public final class DrainWait {
     }
 
     /**
-     * Handles a peer's clean shutdown. Drains wait longer than after a crash, because the takeover of the peer's flows
-     * is delayed by {@link Replication#ABSENCE}.
+     * Handles a peer's clean shutdown. Other nodes take over its flows only after {@link Replication#ABSENCE}, so a
+     * drain must wait that much longer.
      */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);

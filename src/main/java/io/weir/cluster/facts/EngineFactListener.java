@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Passes the peers' target state to the engine and to this node's health checks. Neither may block. */
+/** Passes target state from peers to the engine and the local health checks. The callbacks must not block. */
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 
-    /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
+    /** Passes the cluster-wide state of configured targets, such as health, to the engine. Duplicates are possible. */
     void learned(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();
@@ -51,7 +51,7 @@ public record EngineFactListener(
         checks.get().checkAnew(targets);
     }
 
-    /** Reports that these kinds of state are no longer shared, so that the received state should be discarded. */
+    /** Called when sharing is turned off for these kinds of state. The engine then discards the peers' values. */
     void unshared(Set<Kind> kinds) {
         engine.accept(ClusterUpdate.without(self, kinds));
     }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** The minimum delay between enabling health sharing and resending this node's failed check results. */
+    /** After health sharing is enabled, this node waits at least this long, and then resends its failed checks. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -140,7 +140,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // also apply the overrides on this node, where older overrides may still be queued
+        learned(facts); // apply them locally too, or an older update that is still queued could undo them
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -277,8 +277,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend the failed health checks. The peers ignored them while health sharing on this node appeared to be
-            // off.
+            // Health sharing was just enabled on this node. Send the failed checks again, because peers ignore them
+            // until they learn of the new setting.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -369,8 +369,8 @@ public final class FactExchange {
     }
 
     /**
-     * Whether this node has fetched the target state from all peers once, or has found no peer. Until then, the node
-     * does not know which targets are drained. Once the result is true, it stays true.
+     * Whether the initial sync of target state with all peers is done. Before that, this node does not know which
+     * targets are drained. A node that finds no peers also becomes ready. A ready node stays ready.
      */
     public boolean isReady() {
         return peers.isReady();

@@ -26,10 +26,9 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state. The state expires by age.
+     * A target's health, circuit or drain state. It expires some time after all nodes have removed the target.
      *
-     * @param ageMs the time since the target was last seen in any node's configuration; 0 if it is in the sender's
-     *     configuration
+     * @param ageMs the time since any node last had the target configured; 0 if the sender still has it
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
@@ -39,8 +38,8 @@ sealed interface FactFrame {
      * @param kinds the kinds of state that the sender shares
      * @param checks a hash of the sender's health check configuration; 0 if the sender runs all checks itself. Nodes
      *     with equal hashes divide the checks among themselves
-     * @param unconfirmed the entries that are about to expire on the sender. The receiver renews an entry by sending it
-     *     back, if the target is in the receiver's configuration
+     * @param unconfirmed the entries that will soon expire on the sender. If the receiver has an entry's target
+     *     configured, it replies with that entry to keep it from expiring
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -55,7 +54,7 @@ sealed interface FactFrame {
         }
     }
 
-    /** Requests the facts in some buckets. {@code buckets} is a mask with one bit for each bucket. */
+    /** Asks the peer for the target state in certain hash buckets. Bit n of the mask selects bucket n. */
     record Wanted(long buckets) implements FactFrame {}
 
     /**
@@ -66,7 +65,7 @@ sealed interface FactFrame {
      */
     record Done(long checks) implements FactFrame {}
 
-    /** The sender's health check results that contradict the cluster-wide health status. */
+    /** Reports the health checks on which the sender disagrees with the cluster. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     record Counts(List<Count> counts) implements FactFrame {}

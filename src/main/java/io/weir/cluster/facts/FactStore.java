@@ -138,7 +138,7 @@ final class FactStore {
         }
     }
 
-    /** Lists the entries that will expire soon, unless a peer confirms that their target is still configured. */
+    /** Lists the entries that expire soon. A peer can renew one by confirming that its target is configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

@@ -45,7 +45,7 @@ record FactWriter(ByteBuffer out) {
 
     static final int MAX_TEXT_BYTES = 240;
 
-    /** An upper bound on an encoded entry, which holds 64-byte names, an address, two timestamps and an error text. */
+    /** Enough for the largest entry: 64-byte names, an address, two timestamps and an error text. */
     private static final int MAX_ENTRY_BYTES = 800;
 
     private static final int HEAD = 4;
@@ -215,8 +215,8 @@ record FactWriter(ByteBuffer out) {
     }
 
     /**
-     * Truncates a text to one line that fits in a frame. The sender must also store this version, so that all nodes
-     * have the same text.
+     * Truncates a text to one line that fits in a frame. The sender must use the truncated text locally too, so that
+     * all nodes have the same text.
      */
     static String shortened(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");

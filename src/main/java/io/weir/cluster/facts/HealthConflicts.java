@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds targets whose health checks give different results on different nodes. The cluster shares one health value per
- * target. If a node's own result contradicts the shared value, the node sends its result to its peers every second. The
- * peers forget the result when these messages stop. Conflicts do not affect weights.
+ * Finds targets that pass their health check on one node but fail it on another. This does not affect weights. While a
+ * node disagrees with the cluster about a target's health, it sends its own result to its peers every second. The peers
+ * forget that result when the messages stop.
  */
 final class HealthConflicts {
 

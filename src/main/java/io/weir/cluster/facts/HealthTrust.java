@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 /**
  * Decides which health reports this node trusts. An operator's reports are always trusted.
  *
- * <p>A peer's "unhealthy" report becomes untrusted when the peer dies or stops checking the target, because the peer
- * would never report a recovery. Any node that finds the target healthy may replace an untrusted report.
+ * <p>A peer that dies or stops checking a target will never report the target's recovery. So its "unhealthy" report is
+ * no longer trusted, and any node that finds the target healthy may replace it.
  *
- * <p>Peers with an older Weir version behave differently: they always accept the latest check result, and they report
- * when a failed check opens a circuit breaker.
+ * <p>Older Weir versions lack this rule and always accept the latest check result. They also notify their peers when a
+ * failed check opens a circuit breaker.
  */
 final class HealthTrust {
 
@@ -42,7 +42,7 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Applies the settings, and returns whether the hash of the health check configuration has changed. */
+    /** Applies the settings for health sharing. Returns true if this changes the health check configuration. */
     boolean configure(Sync sync) {
         isHealthShared = sync.health();
         return assignment.setCheckers(sync.checkers());
@@ -96,8 +96,8 @@ final class HealthTrust {
     }
 
     /**
-     * Discards this node's "healthy" result for each target that a peer reports as failed. Only a new check may
-     * overrule the peer.
+     * When a peer reports a target as failed, this node forgets its own earlier "healthy" result. It must check the
+     * target again before it may contradict the peer.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -53,10 +53,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Converts a local decision about a target to an update for the peers. Returns empty if there is nothing to send.
+     * Builds the update that tells peers about a local change, such as a drain. Empty if no update is needed.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to send "healthy" if no node has reported on the target yet
+     * @param reportsHealthy whether to announce a healthy target that has no cluster-wide state yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -87,8 +87,8 @@ final class LocalDecisions {
     /**
      * Stores a check result, and returns whether to send it to the peers.
      *
-     * <p>A passed check overrules a trusted "unhealthy" report only if this node's previous check failed. So the first
-     * check after startup never does.
+     * <p>To overrule a trusted "unhealthy" report, this node must see the target recover: a check fails, and the next
+     * one passes. Passing the first check after startup is not enough.
      *
      * @param failure the cluster's "unhealthy" report on the target, or null
      */

@@ -140,8 +140,8 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // The cluster's keys may have changed during the handshake, so check that this session is still allowed.
-        // closeIf() would have missed this connection.
+        // Check the session again, because the cluster's keys may have changed during the handshake. A key change
+        // closes only the connections that were already in the map.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

@@ -50,7 +50,7 @@ final class ClusterKey {
         }
     }
 
-    /** An HMAC that proves that the sender of a message has this key. */
+    /** Computes an HMAC. The sender of a message uses the HMAC to prove that it has this key. */
     byte[] tag(byte[] purpose, byte[] hash) {
         try {
             Mac mac = Mac.getInstance(HMAC);

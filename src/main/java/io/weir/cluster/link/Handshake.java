@@ -33,10 +33,10 @@ record Handshake(
         SecureRandom random,
         Supplier<EphemeralKey> ephemeralKeys) {
 
-    /** The limit is low, because the sender of an identity may not be authenticated yet. */
+    /** The size limit for a peer's identity message. It is low, because the peer may not be authenticated yet. */
     private static final int MAX_IDENTITY_BYTES = 1024;
 
-    /** Returns the identity to send to the node that has answered, or throws if that node is the wrong one. */
+    /** Takes the peer's identity and returns this node's identity. Throws if the wrong peer was reached. */
     interface Introduction {
         Identity to(Identity answering) throws IOException;
     }

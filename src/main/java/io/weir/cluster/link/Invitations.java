@@ -80,7 +80,7 @@ public final class Invitations {
             case NO_KEY, WRONG_KEY ->
                 address + " refused the token: a token works once, for " + LIFETIME.toMinutes()
                         + " minutes, at the node that has printed it; run 'weir cluster invite' there";
-            // TRUNCATED can be a timeout too: the other node then simply closes the connection.
+            // If the other node times out first, it closes the connection, and this node sees TRUNCATED.
             case TRUNCATED, TIMED_OUT ->
                 "the handshake with " + address
                         + " timed out or was interrupted: run the command again, and check the load of both hosts";

@@ -95,7 +95,7 @@ public final class Keyring {
         return new Keyring(keys);
     }
 
-    /** Parses a hex or Base64 key. Returns empty if it is invalid, as an error message could leak the key. */
+    /** Parses a hex or Base64 key; empty if invalid. Does not throw, because an exception could leak the key. */
     private static Optional<ClusterKey> key(String line) {
         try {
             byte[] bytes = line.length() == 64

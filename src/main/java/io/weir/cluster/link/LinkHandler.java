@@ -33,7 +33,7 @@ public interface LinkHandler {
         WRONG_NODE
     }
 
-    /** Decides whether to keep an outgoing connection when no specific node was expected, as with a seed address. */
+    /** Decides whether to keep an outgoing connection. Called only if the peer was dialed by address alone. */
     default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }

@@ -77,7 +77,7 @@ public final class Links implements AutoCloseable {
         acceptor.open();
     }
 
-    /** The socket has the bind address's family, so that an IPv4 address never accepts IPv6 connections. */
+    /** Uses an IPv4-only socket for an IPv4 address, because Java's default socket could accept IPv6 clients too. */
     private static ServerSocketChannel listen(IpAddress bind, int port) throws IOException {
         ServerSocketChannel server = ServerSocketChannel.open(
                 bind.family() == IpAddress.Family.V4 ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);

@@ -15,10 +15,7 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
         ACCEPTED,
         /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
         NO_KEY,
-        /**
-         * The connecting node's protocol is too old. Nodes with protocol version 1 report this code as "unknown
-         * version".
-         */
+        /** The caller's protocol is too old. A caller with version 1 shows this refusal as "unknown version". */
         TOO_OLD
     }
 

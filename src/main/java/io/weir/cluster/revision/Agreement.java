@@ -60,10 +60,10 @@ public final class Agreement {
     /**
      * An immutable snapshot of this node's configuration revisions, for other threads.
      *
-     * @param deadline when the newest revision is rolled back unless an operator confirms it
-     * @param behind a message that names a peer from which this node must still fetch revisions
+     * @param deadline when the newest revision will be rolled back, unless an operator confirms it
+     * @param behind a status message, present while this node must still fetch revisions from a peer
      * @param hasFitPeer whether at least one peer can take over the VIPs
-     * @param isCatchingUp whether a peer has newer revisions, so that alerts based on this snapshot may be outdated
+     * @param isCatchingUp whether a peer has newer revisions. If so, alerts based on this snapshot may be outdated
      */
     public record View(
             History history,
@@ -166,7 +166,7 @@ public final class Agreement {
         step(now);
     }
 
-    /** Answers a peer's proposal. If this node lacks the parent revision, it sends nothing, and the peer asks again. */
+    /** Answers a peer's proposal. If the parent revision has not arrived yet, the peer may have to ask again. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {

@@ -27,7 +27,7 @@ public sealed interface ConfigFrame {
      * @param held the ids of the revisions that the node has stored
      * @param refused the id of a revision that the node cannot run or store
      * @param proposed the id of the node's pending proposal
-     * @param isOut whether the node cannot take over a VIP, for example because it is not ready or is leaving
+     * @param isOut true if the node cannot take over a VIP, for example because it is not ready or is leaving
      */
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
             implements ConfigFrame {

@@ -62,14 +62,14 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text, as is the case for a confirmation or a rollback. */
+    /** Whether this revision repeats the text of an earlier one. Confirmations and rollbacks do so. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision returns to an earlier text. Repeating its parent's text does not count. */
+    /** Whether a revision's configuration text differs from its parent's text but matches an older revision. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // Collect the texts of the initial revisions whose conflicts the operator has acknowledged. A reinstalled node
-        // recreates its initial revision with a new id, so matching by id would report the conflict again.
+        // A reinstalled node recreates its first revision with a new id. Match first revisions by their text, so that
+        // the operator does not have to acknowledge the same conflict twice.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,24 +114,24 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether an initial revision equals any revision in the chain if access lists are ignored. Different lists are
-     * harmless: a reinstalled node may have newer ones, and older Weir versions store none.
+     * Whether the chain contains a copy of this initial revision. The comparison ignores access lists, because a
+     * reinstalled node may have newer lists, and older Weir versions store none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: the lists do matter if both revisions embed lists and the cluster has no later revision.
+                // Do not ignore the access lists if the cluster has only one revision and both sides store lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
 
     /**
-     * Guesses from the revision numbers whether {@code header} is an ancestor of {@code chain}. Following parent links
-     * is not enough, because a revision in between may be damaged or pruned.
+     * Whether {@code header} may be an ancestor of the oldest revision in {@code chain}. This is a guess based on
+     * revision numbers, because the revisions that link the two may be damaged or pruned.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // If the chain may have been pruned, also compare creation times. An ancestor cannot be newer than the chain's
-        // oldest revision.
+        // A full-length chain may have lost ancestors to pruning. But "header" cannot be one of them if it was created
+        // after "oldest".
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

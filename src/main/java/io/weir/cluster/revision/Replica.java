@@ -156,8 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. Omits the newest revision if the operator did not confirm it in time,
-     * even if its rollback cannot be stored.
+     * Lists the revisions to try, newest first. If the operator did not confirm the newest revision in time, this
+     * method tries to store a rollback. Even if that fails, it skips the unconfirmed revision.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

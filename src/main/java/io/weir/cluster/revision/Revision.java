@@ -45,8 +45,8 @@ public record Revision(Header header, String stored) {
      *
      * @param parent the id of the preceding revision; empty for an initial revision
      * @param content a hash of the configuration text, including its embedded access lists
-     * @param withoutLists a hash of the text without access lists. Only initial revisions compute it; others copy
-     *     {@code content}
+     * @param withoutLists in an initial revision, a hash of the text without access lists. In later revisions, it
+     *     equals {@code content}
      * @param isFirstWithLists whether this is an initial revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
      * @param settles the ids of conflicting revisions that an operator has agreed to discard

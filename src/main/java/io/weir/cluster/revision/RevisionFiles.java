@@ -198,8 +198,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Restore the file's modification time, because the timeout for automatic rollback counts from that
-                // time.
+                // Keep the original timestamp, because the automatic rollback timer starts from it.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));

@@ -41,7 +41,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the rest of the file: the whole revision, or its header padded with zeros
+     * @param stored the serialized revision. The on-disk record has only the revision's header, padded with zeros
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 

@@ -31,9 +31,7 @@ public final class EdnReader {
     /** The line number of the first multi-line string, or 0 if there is none. */
     private int openString;
 
-    /**
-     * The previous token, if it was a keyword. Syntax errors check it to avoid printing the value of a secret setting.
-     */
+    /** The previous token, if it was a keyword. If it names a secret setting, error messages hide the value. */
     private String lastKey = "";
 
     /** The most recently read closing bracket, or the end of the input. */

@@ -147,7 +147,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether a quote directly precedes and follows the current word. That suggests unescaped quotes in a string. */
+    /** Whether the current word touches a quote on both sides, like b in "a"b"c". This suggests unescaped quotes. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';

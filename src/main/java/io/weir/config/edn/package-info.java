@@ -1,5 +1,5 @@
 /**
- * Reads EDN text or a JSON tree into values that carry their path and line number. Also collects errors. This package
- * interprets configuration keys only to keep secrets out of error messages.
+ * Parses EDN text or a JSON tree into values with a path and a line number, and collects errors. This package does not
+ * interpret configuration keys. It only knows which keys hold secrets, to keep those out of error messages.
  */
 package io.weir.config.edn;

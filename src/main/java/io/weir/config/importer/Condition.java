@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** To save memory, a set with more than this many names or prefixes is not indexed. */
+    /** The most names or prefixes in a key set. To save memory, {@link RuleList} does not index larger sets. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

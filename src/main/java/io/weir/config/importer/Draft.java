@@ -126,7 +126,7 @@ final class Draft {
 
     /**
      * Splits listeners into groups, one per proxy. A proxy listens on every combination of its addresses, ports and
-     * protocols, so each group must contain all its combinations.
+     * protocols. So A:80 and B:443 need two proxies, because a single proxy would also listen on A:443 and B:80.
      */
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
@@ -195,8 +195,8 @@ final class Draft {
     }
 
     /**
-     * Converts an idle timeout, capped at Weir's maximum. If it is capped, omits {@code :on-idle :reset}, so that
-     * connections are not reset too early.
+     * Converts an idle timeout to Weir's keys. A timeout above Weir's maximum is shortened. Idle connections are then
+     * left open, because {@code :on-idle :reset} would end them too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -92,9 +92,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Returns the timeout for a whole health check. This is normally "timeout connect" plus "timeout check", because
-     * HAProxy applies them one after the other. A check that only connects needs just the connect timeout. The result
-     * is at most the check interval, unless "timeout check" itself is longer.
+     * Converts HAProxy's two consecutive timeouts into one: "timeout connect" plus "timeout check". The sum is capped
+     * at the check interval, but is never less than "timeout check". A check that only connects gets just "timeout
+     * connect", with the same cap.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");

@@ -131,7 +131,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // Ignore "return status 4xx", because statistics sections use it to reject unknown paths.
+            // "return status 4xx" is not real traffic: statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

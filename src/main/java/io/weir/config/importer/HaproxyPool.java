@@ -260,7 +260,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // TCP mode is fine: HAProxy then uses round robin instead
+                if (isHttp) { // in TCP mode, HAProxy ignores these algorithms and uses round robin
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The errors of unsupported HAProxy "accept" rules, grouped by phase (such as "connection"). They matter only if a
-     * "reject" rule follows.
+     * The "accept" rules that could not be converted, with their error messages. The key is the HAProxy phase, such as
+     * "connection". An error is reported only if a "reject" rule follows in the same phase.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

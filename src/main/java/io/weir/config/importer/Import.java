@@ -36,7 +36,7 @@ public final class Import {
         LONGER_NAMES,
         /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
-        /** The line could not be converted, so any behavior may differ. */
+        /** The line could not be converted, so Weir may differ from the original load balancer in any way. */
         ANYTHING;
 
         static Effect clientsOf(IpAddress.Family family) {

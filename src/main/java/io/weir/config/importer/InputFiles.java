@@ -114,7 +114,7 @@ final class InputFiles {
         }
     }
 
-    /** Expands the glob of an include as a shell does, relative to a file. A name without wildcards need not exist. */
+    /** Expands an include's glob from the directory of {@code file}. A plain name is returned even if missing. */
     static List<Path> matching(Path file, Directive naming) {
         Path pattern = resolveSibling(file, naming.word(1), naming);
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));

@@ -173,7 +173,7 @@ final class KeepalivedCheck {
         }
     }
 
-    /** Joins a directive's hex values. If a value has an odd number of digits, its last digit is a separate byte. */
+    /** Joins a directive's hex values, and pads each to whole bytes. For example, "abc" becomes "ab0c". */
     private static String bytes(Directive line) {
         return Forms.hex(line.from(1).stream()
                 .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))

@@ -35,7 +35,7 @@ public final class KeepalivedReader {
             weight path status_code digest connect_port connect_timeout retry nb_get_retry delay_before_retry delay_loop lb_algo lb_kind lvs_sched
             lvs_method protocol persistence_timeout real_server url TCP_CHECK HTTP_GET SSL_GET""");
 
-    /** All lines as they are written, with includes replaced by the lines of the included files. */
+    /** The raw lines of the file, with includes expanded. */
     final List<String> text = new ArrayList<>();
 
     final Map<Directive, Span> spans = new HashMap<>();
@@ -116,12 +116,14 @@ public final class KeepalivedReader {
             }
         };
         if (macros.isPresent()) {
-            include.read(readFiles); // reports an unreadable file instead of failing
+            // The included lines replace the include directive, so comment the directive out. Exception: if macro
+            // expansion is off, keep a directive that has more words than "include FILE".
+            include.read(readFiles);
         } else {
             readFiles.run();
         }
-        // Comment out the include directive, because the included lines are inlined below it. Without macro expansion,
-        // do that only for the simple form "include FILE".
+        // The included lines are inserted below, so turn the include directive into a comment. If macro expansion is
+        // off, a directive with more than one argument stays unchanged.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and TLS server names that appear in the imported rules. {@link Routing} builds its sample
- * connections from them. One extra sample stands for all clients that no rule mentions, and one for all such names.
+ * The client prefixes and TLS server names that the imported rules mention. {@link Routing} builds sample connections
+ * from them, adding one sample for "any other client" and one for "any other name".
  */
 final class MatchKeys {
 

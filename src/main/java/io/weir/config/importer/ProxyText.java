@@ -120,7 +120,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether some pool has no server in an address family that clients may use. */
+    /** Whether IPv4/IPv6 translation is needed, e.g. for IPv6 clients and a pool of only IPv4 servers. */
     private boolean needsOtherFamily() {
         Stream<IpAddress> sources = routing.bySource().keySet().stream().map(Cidr::address);
         return Stream.concat(addresses.stream(), sources)
@@ -133,7 +133,7 @@ final class ProxyText {
         Set<IpAddress> own = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // Skip servers that need IPv4/IPv6 translation, because they never see the client's address.
+                // Do not warn about servers behind IPv4/IPv6 translation: they never see the client's address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -180,8 +180,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the address family that the original listener did not serve. If there is an :allow list, only its
-        // prefixes need to be denied.
+        // Weir's wildcard listener serves both IPv4 and IPv6, but the original served only one. So deny the other
+        // family: deny its prefixes from the :allow list, or the whole family if there is no such list.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -216,10 +216,9 @@ final class ProxyText {
             leading.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Session persistence has two forms: a table that stores each client's server, or a hash.
-        // - If the pool "leading" uses a table and there are no SNI routes, keep the table.
-        // - Otherwise use the hash (":session-persistence true") if the default pool has any form of persistence.
-        //   Ignore the other pools, because Weir applies this setting only to clients that match no route.
+        // Keep table-based persistence if the pool "leading" uses it and there are no SNI routes. Otherwise fall back
+        // to hash-based persistence (":session-persistence true"). That setting affects only clients that match no
+        // route, so enable it only if the default pool has persistence.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();

@@ -39,14 +39,14 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets need different health checks, share only the timing settings. A target that sets its own :type
-        // does not inherit :send, :expect, :steps or :command.
+        // If the targets' checks differ in type or content, put only the timing into the proxy's default check. A
+        // target with its own :type would not inherit :send, :expect, :steps or :command.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING);
         }
-        // Unless all targets have the same :interval-ms and :timeout-ms, remove both from the shared check.
+        // Share :interval-ms and :timeout-ms only as a pair. If either differs between targets, share neither.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }

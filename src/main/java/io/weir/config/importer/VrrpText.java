@@ -156,11 +156,11 @@ final class VrrpText {
     }
 
     /**
-     * Makes keepalived run the weir-vips script, so that VIPs added to Weir later also fail over. These VIPs move
-     * together with the first virtual address in keepalived's configuration.
+     * Adds the weir-vips script to keepalived's configuration. The script provides failover for VIPs that are added to
+     * Weir later. It keeps them on the same host as keepalived's first virtual address.
      *
-     * <p>The script runs every second and on VRRP state changes. keepalived allows only one notify script per state, so
-     * states that already have one are skipped.
+     * <p>The script runs every second. It also becomes the notify script of each VRRP state that has none yet, because
+     * keepalived allows only one per state.
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */
@@ -189,7 +189,7 @@ final class VrrpText {
                 .flatMap(line -> Directive.tryAddress(line.keyword().replaceFirst("/.*", "")).stream());
     }
 
-    /** Removes the IPVS configuration. If a virtual server was not imported, keeps it and the shared IPVS settings. */
+    /** Removes the imported virtual servers. Also removes the other IPVS settings, unless they are still needed. */
     private void removeIpvs() {
         Set<Directive> imported =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -252,7 +252,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns keepalived's checks that monitor {@code program}. They would fail once it is stopped. */
+    /** Returns the keepalived checks that monitor {@code program}. Stopping the program would make them fail. */
     private List<Directive> trackersOf(String program) {
         return trackers.stream()
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

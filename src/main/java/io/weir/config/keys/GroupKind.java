@@ -124,8 +124,8 @@ public final class GroupKind implements Kind<Group> {
     }
 
     /**
-     * Returns a key for detecting duplicate targets. IP endpoints are not converted to text, because that is slow. A
-     * host name cannot duplicate an address, because {@code :host} refuses addresses.
+     * Returns a key for detecting duplicate targets. An IP endpoint is its own key, because formatting it is slow. It
+     * need not be compared with host names, because {@code :host} does not accept IP addresses.
      */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();

@@ -49,7 +49,7 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // This key is only a flag. The check uses its proxy's PROXY protocol version, or else version 1.
+        // This key cannot select a PROXY protocol version. The check uses the proxy's version, or 1 by default.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,

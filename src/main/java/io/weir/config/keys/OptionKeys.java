@@ -53,7 +53,7 @@ final class OptionKeys {
                             keys.key(name, meaning).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
         }
 
-        /** Reads an option without a default. {@code otherwise} tells the manual's reader what applies without it. */
+        /** Reads an option that may be absent. {@code otherwise} is the text for the manual's "default" column. */
         <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
             return keys.skipIfMissing(name)
                     ? Optional.empty()

@@ -66,8 +66,8 @@ public final class PrefixFiles {
     private PrefixFiles() {}
 
     /**
-     * Runs a parser, which gets its prefix files from the given function instead of the disk. The function is called
-     * once per file, and may throw {@link IllegalArgumentException} with a message for the operator.
+     * Runs {@code parsing} with prefix files supplied by {@code source} instead of the disk. {@code source} is called
+     * once per file. It may throw {@link IllegalArgumentException} with a message for the operator.
      */
     public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
         Map<Path, Prefixes> known = new HashMap<>();

@@ -184,8 +184,8 @@ public final class TargetKeys {
     }
 
     /**
-     * Reads a target's :port. For a port range, returns 0, which means "keep the destination port". Only the listener's
-     * own range is allowed.
+     * Reads a target's :port. A port range must equal the listener's range. It is returned as 0, which means "use the
+     * port that the client connected to".
      */
     private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {

@@ -34,7 +34,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
                 settings.control().metrics(), settings.control().adminApi());
     }
 
-    /** Reports a duplicate value of {@code key}. {@code path} locates the duplicate, and {@code first} the original. */
+    /** Reports that {@code key} has the same value at two configuration paths, {@code first} and {@code path}. */
     private void duplicate(String key, String path, String first, String message) {
         String earlier = first + "." + key;
         int line = lines.of(earlier);

@@ -90,8 +90,8 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Returns a note for each group whose weights add up to almost 100, which suggests mistyped percentages. Skips
-     * groups with :srv or :file targets, whose weights are only scale factors.
+     * Reports weights that look like mistyped percentages, such as 50, 30 and 15. Skips groups with :srv or :file
+     * targets, because their weights are only scale factors.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()

@@ -6,7 +6,7 @@ import io.weir.model.IpAddress;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Distinguishes addresses from host names, to give advice if one is written in place of the other. */
+/** Tells IP addresses from host names, so that error messages can point out when a user mixes them up. */
 public final class AddressText {
 
     private AddressText() {}

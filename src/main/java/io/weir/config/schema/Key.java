@@ -6,11 +6,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes one configuration key. A key without a default value or a default text is required.
+ * Describes one configuration key. The key is required if {@code fallback} and {@code otherwise} are both empty.
  *
  * @param value the getter; if it returns empty, the key is omitted from the output
  * @param fallback the default value, if any
- * @param otherwise the default text, which the manual shows in place of a value
+ * @param otherwise a description of the default, which the manual shows instead of a value
  * @param meaning the key's description in the manual
  */
 public record Key<R, T>(

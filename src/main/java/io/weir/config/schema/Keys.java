@@ -82,7 +82,7 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a view for declaring keys that have the given restart requirement. */
+    /** Sets whether changing a key needs a restart. Applies to the keys declared through the returned object. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
@@ -121,8 +121,8 @@ public final class Keys<R> {
     }
 
     /**
-     * If the key is absent, marks it as read and returns true. The caller can then use the default without declaring
-     * the key, which saves time. Nothing is skipped while {@link #declaredBy} collects the list of all keys.
+     * Returns true if the key is absent, so that the caller can save time by using the default directly. The key then
+     * counts as read. Always returns false while {@link #declaredBy} is listing all keys.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -178,8 +178,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Wraps a getter's result in an Optional. During parsing the getter is unused, so this returns a stub to save
-         * an allocation.
+         * Adapts a getter to return an Optional. The parser never calls getters, so it gets a dummy function, which
+         * saves an allocation.
          */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
@@ -224,8 +224,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key whose default is inherited from another section. An explicit nil disables inheritance, so
-         * serialization must keep it.
+         * Reads a key that inherits its default from another section. Setting the key to nil turns inheritance off, so
+         * nil must not be omitted when the configuration is written.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

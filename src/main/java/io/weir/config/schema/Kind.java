@@ -120,7 +120,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /** Accepts a secret string. Error messages replace it with the given description, such as "an api-key". */
+    /** Accepts a secret string, which errors never quote. {@code what} names it in errors, as in "an api-key". */
     static Kind<String> secret(String what, int minLength) {
         String allowed = what + " is a string of at least " + minLength + " characters without blanks";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
@@ -165,7 +165,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Writes an empty value as nil. The reader never sees nil, because {@link Keys} treats it as a missing key. */
+    /** Writes an empty Optional as nil. Parsing needs no case for nil, because {@link Keys} treats it as absent. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> kind.read(value).map(Optional::of),
@@ -234,7 +234,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        Function<T, Object> writer = kind::write; // created once, because MappedList compares it by identity
+        Function<T, Object> writer = kind::write; // reuse one function object: MappedList compares functions with ==
         return of(
                 value -> readItems(value, kind, allowed),
                 items -> MappedList.of(items, writer),

@@ -51,7 +51,7 @@ public record Structure<R>(
         return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
     }
 
-    /** Returns a copy whose JSON schema has this name and these extra keywords. Other schemas can refer to the name. */
+    /** Returns a copy with a named JSON schema, for use in $ref. {@code more} adds keywords to the schema. */
     public Structure<R> named(String schemaName, Map<String, Object> more) {
         return new Structure<>(allowed, record, defaults, keys, schemaName, more);
     }

@@ -125,8 +125,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds the interface for a NAT source address; empty without --address-hook. Looks at routes, not subnets, because
-     * some clouds give each host only a /32.
+     * Finds a NAT source address's interface in the routing table. Matching by subnet would fail in clouds that give
+     * each host only a /32. Returns empty unless --address-hook is given.
      */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);
@@ -134,8 +134,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Checks that a VRRP pair has a floating NAT source address. The VIP itself will do if it is on the interface that
-     * leads to the backends.
+     * Checks that a VRRP pair has a NAT source address that moves to the new master in a failover. The VIP can be that
+     * address if it is on the interface that leads to the backends.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);

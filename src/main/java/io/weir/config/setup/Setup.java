@@ -103,10 +103,10 @@ public final class Setup {
     }
 
     /**
-     * Returns the VIPs and source addresses that the systemd service must add at each start, as {@code ADDRESS/BITS dev
-     * INTERFACE}. Skips addresses outside the host's subnets, and addresses that the host has without the service.
+     * Returns the VIPs and source addresses that Weir's systemd service must add at each start, as {@code ADDRESS/BITS
+     * dev INTERFACE}. Skips an address if it is not on-link, or if something else has already assigned it.
      *
-     * @param added the addresses that the installed service adds now
+     * @param added the addresses that the currently installed service adds
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

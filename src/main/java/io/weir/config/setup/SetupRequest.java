@@ -96,8 +96,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether a load balancer may also be a backend. Only full NAT allows this. A backend on the standby node would
-     * lack the return route that NAT needs, and the VIP that DSR needs.
+     * Whether backends may run on the two nodes of a VRRP pair. This requires full NAT. In plain NAT, the standby node
+     * would not route its replies through the active node. In DSR, the standby node would need the VIP.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -111,7 +111,7 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /** Returns a VIP in the same address family as the given VIP's backends. Prefers the given VIP. */
+    /** Returns {@code vip} if its backends use its address family. Otherwise finds a VIP in the backends' family. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -48,8 +48,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the source address is outside the server's subnet. If the server is behind a router, the outgoing
-     * interface's subnets are checked instead.
+     * Warns if the NAT source address is outside the server's subnet. For a server behind a router, the address should
+     * be in a subnet of the interface that leads to the router.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());

@@ -39,9 +39,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the kinds of tunnel that Weir sets up, because other software may use other kinds.
-                // - Outer IPv6: one device accepts both inner families, so filter both.
-                // - Outer IPv4: each inner family has its own device. Weir sets it up only for a VIP of that family.
+                // Filter only the tunnel types that Weir sets up, because other software may use the rest. An IPv6
+                // tunnel device always accepts both IPv4 and IPv6 payloads. IPv4 tunnels need one device per payload
+                // family, and Weir sets up devices only for the families of the VIPs.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -3,7 +3,7 @@ package io.weir.dataplane.abi;
 import io.weir.linux.bpf.Btf;
 import java.util.List;
 
-/** The compiled declarations of {@code bpf/abi/}, and the encodings that those headers describe only in comments. */
+/** Provides the types and maps declared in {@code bpf/abi/}, and encodes packed values such as MAC keys. */
 public final class Abi {
 
     public static final int PORT_BITS = 4;

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Describes as text each struct, enum and map that Java shares with the BPF programs. The descriptions are used to
- * check that a BPF object matches this build, and to compute the ABI's hash.
+ * Checks that a BPF object matches this build, and computes the ABI's hash. Both use a text description of each struct,
+ * enum and map that Java shares with the BPF programs.
  */
 public final class AbiCheck {
 

@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Whether the flow counts as half open, and so may be evicted. This includes the GUEST states, which mark
-     * connections that were established while the table had no room for another established flow.
+     * Whether the flow counts as half open, and so may be evicted. A GUEST flow also counts: it has completed its
+     * handshake, but the table was full at that time.
      */
     public boolean isHalfOpen() {
         return switch (this) {

@@ -64,8 +64,8 @@ public record Jiffies(int hz) {
     }
 
     /**
-     * Returns the jiffies since a timestamp, but at least 0. A packet may update the timestamp after the clock was
-     * read.
+     * Returns the jiffies since a timestamp, or 0 if the timestamp is in the future. That happens if a packet updates
+     * the timestamp after the caller has read the clock.
      */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));

@@ -5,12 +5,12 @@ import io.weir.model.Settings;
 import java.util.Optional;
 
 /**
- * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. At the
- * connection limit, the flow table is about one third full (two thirds with IPv6). The spare room holds half-open flows
- * and keeps lookups short.
+ * Sizes the BPF maps for {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. At the connection
+ * limit, the flow table is about one third full (two thirds with IPv6). The spare room holds half-open flows and keeps
+ * lookups short.
  *
- * @param totals whether every flow gets packet and byte counters. If false, up to 65,536 entries are still provided, in
- *     case statistics are enabled later. When they are used up, the data path increments {@code no_memory}
+ * @param totals whether to reserve traffic counters for all flows. Otherwise at most 65,536 flows get room, in case
+ *     statistics are enabled later. An overflow is counted as {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -53,14 +53,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the index of NAT source ports. It depends only on the flow table's size, because
-     * both maps are resized together. The minimum leaves room for connections in TIME-WAIT.
+     * Returns the bucket count of the NAT source port index. The index is resized together with the flow table, so
+     * their sizes are proportional. The minimum size leaves room for ports in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns the flow count at which new UDP and DSR flows become evictable. Such flows may have spoofed sources. */
+    /** From this flow count on, new UDP and DSR flows get no permanent record, because they may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -37,7 +37,7 @@ public final class StoredFlow {
     public boolean loadAnswer(byte[] answer) {
         System.arraycopy(answer, 0, bucket, 0, answer.length);
         start = 0;
-        // The answer reuses the padding field for the flow's index in the flow table.
+        // The BPF program returns the flow's table index in the padding field.
         firstPlace = (int) FlowAbi.FlowAddresses.PAD.get(bucket, WAYS.width(), 0);
         return state() != FlowState.NONE;
     }

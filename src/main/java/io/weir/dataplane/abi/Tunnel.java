@@ -27,7 +27,7 @@ public final class Tunnel {
         return tunnel >> SOURCE_SHIFT & 0xff;
     }
 
-    /** Returns the address family of the tunnel's target. The argument must not be 0. */
+    /** Returns the address family of the tunnel's target. Do not pass 0, which means "no tunnel". */
     static IpAddress.Family family(int tunnel) {
         return Addresses.family(tunnel >> FAMILY_SHIFT & 0xff);
     }

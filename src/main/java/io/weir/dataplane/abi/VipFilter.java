@@ -29,7 +29,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Lets a listener's address pass the filter, by clearing its bit. An empty Optional lets all addresses pass. */
+    /** Lets packets to this VIP pass (a 0 bit means "pass"). A wildcard listener (empty) lets all packets pass. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

@@ -259,8 +259,8 @@ public final class Attachments {
     }
 
     /**
-     * Whether to attach XDP again. A running XDP program needs this only after an MTU change, which can break it. If
-     * XDP is not running, any change to the NIC triggers a retry.
+     * Whether a change to the NIC requires attaching XDP again. If XDP is running, only a new MTU matters, because it
+     * can break XDP. If XDP is not running, Weir retries after any change.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();

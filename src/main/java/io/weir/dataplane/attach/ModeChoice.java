@@ -36,10 +36,10 @@ public final class ModeChoice {
     private ModeChoice() {}
 
     /**
-     * @param wanted the configured attachment mode
+     * Chooses between XDP and TC for an interface. The driver may still refuse native XDP later.
+     *
      * @param hasMembers whether a bond has member NICs. An empty bond uses TC, so that NICs without XDP support can
      *     still join it
-     * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
     public static Attachment of(NetworkLink link, XdpMode wanted, boolean hasMembers) {

@@ -26,8 +26,8 @@ public final class PacketDelayLoop {
 
     public enum Use {
         /**
-         * Delays IP fragments until the first fragment arrives, and TCP segments until the target acknowledges the
-         * PROXY header.
+         * Holds back packets that arrive too early. IP fragments wait for their first fragment. TCP segments wait for
+         * the target to acknowledge the PROXY header.
          *
          * <p>The packets loop through a veth pair. A higher loop rate shortens the delay, but each pass costs about 2
          * µs of CPU time. See {@code bpf/output/fragment_queue.h}.

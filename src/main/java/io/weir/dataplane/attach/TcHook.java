@@ -56,8 +56,8 @@ public final class TcHook {
     }
 
     /**
-     * Returns the interfaces that may have a Weir clsact filter. These are all of Weir's interfaces, because filters
-     * have no pins that show where they are.
+     * Returns the interfaces to search for Weir's clsact filters. Unlike TCX links, filters leave no pin in the BPF
+     * file system, so all of Weir's interfaces must be searched.
      */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();

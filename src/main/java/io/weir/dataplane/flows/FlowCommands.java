@@ -136,7 +136,7 @@ public final class FlowCommands implements AutoCloseable {
             byte[] zeros = new byte[stride];
             byte[] command = new byte[stride];
             for (int i = 0; i < count; i++) {
-                System.arraycopy(zeros, 0, command, 0, stride); // without C2, Arrays.fill writes single bytes
+                System.arraycopy(zeros, 0, command, 0, stride); // Arrays.fill is slow without the C2 JIT
                 fill.accept(items.get(i), command);
                 System.arraycopy(command, 0, all, i * stride, stride);
             }

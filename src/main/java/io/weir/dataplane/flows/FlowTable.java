@@ -82,7 +82,7 @@ public final class FlowTable {
         }
     }
 
-    /** Returns the age of each proxy's oldest flow. Includes closing flows, whose last packets still need NAT. */
+    /** Returns the age of each proxy's oldest flow. Closing flows count too, because they still need NAT. */
     public Map<Integer, Duration> oldestFlows() {
         long now = new Counters(maps).jiffies();
         Map<Integer, Duration> oldest = new HashMap<>();

@@ -30,10 +30,10 @@ public final class FlowTotals {
     }
 
     /**
-     * Returns a flow's packet and byte counts: {@code recent} plus the entry in the BPF map {@code totals}. See
-     * bpf/flow/totals.h.
+     * Returns a flow's packet and byte counts. The data path keeps small counters in the flow record, and adds them to
+     * the map {@code totals} before they overflow (see bpf/flow/totals.h). This method sums both parts.
      *
-     * @param recent the small counters in the flow record, which are flushed to the map before they overflow
+     * @param recent the counters from the flow record
      */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts each target's half-open flows, so that a drain can wait for them. They do not count as active, but can last
- * just as long: for example, a one-way UDP stream, or a TCP connection that is stored as half-open because the flow
- * table was full. Not thread-safe.
+ * Counts each target's half-open flows, so that a drain can wait for them. The active count omits these flows, but they
+ * can be long-lived. For example, a one-way UDP stream can stay half-open. So can a TCP connection, if the flow table
+ * is full. Not thread-safe.
  *
  * <p>Per-proxy counts need a blocking scan of the flow table. The scan therefore runs at most once a second, and less
  * often for a large table.
@@ -32,7 +32,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** If a flow's PROXY header is unacknowledged, a drain waits until the flow has been idle for this long. */
+    /** A flow that awaits the ACK of its PROXY header stops delaying a drain after this idle time. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -63,8 +63,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Counts the half-open flows from one proxy to a target. If it is too soon for another table scan, may return the
-     * total for all proxies instead.
+     * Counts the half-open flows from one proxy to a target. This needs a table scan, and scans are rate-limited. If
+     * the limit prevents a scan, the result includes the flows from all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -107,8 +107,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a DSR flow was created in mid-connection, and no later packet has confirmed it. A stray RST after a
-     * failover creates such a flow. A drain ignores these flows, because they can linger for hours.
+     * Whether this is a half-open DSR flow whose SYN Weir never saw. For example, a stray RST after a failover creates
+     * such a flow. A drain does not wait for these flows, because they can linger for hours.
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
         return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)

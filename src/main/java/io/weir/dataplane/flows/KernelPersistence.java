@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** How far to backdate an entry received from a peer, so that the entry is not sent back as a recent change. */
+    /** Entries from peers are backdated by this much. Otherwise they would look new, and be sent back to the peers. */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

@@ -104,7 +104,7 @@ public final class ShadowTable implements Shadows {
             switch (result) {
                 case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                 case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                // Not stored: the client has reused its port for a newer flow, which a different peer owns.
+                // Skip an outdated flow. Another peer already has a newer flow from the same client port.
                 case FlowCommandAbi.ORDER_OUTDATED -> {}
                 default -> {
                     stored[0]++;
@@ -144,7 +144,7 @@ public final class ShadowTable implements Shadows {
         Optional<Integer> owner = owners.known(from);
         Optional<Integer> newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // one of the peers has no id, so the flows keep their old owner until the next full sync
+            return; // both peers must be in the owner map; otherwise the next full sync reassigns the flows
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);

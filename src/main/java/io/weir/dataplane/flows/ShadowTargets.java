@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that had no replicated flows in the last scan. A set of the targets with flows could grow
-     * without bound, because peers may use targets that are not configured here.
+     * The configured targets that had no replicated flows in the last scan. Storing the idle targets instead of the
+     * busy ones keeps the set bounded, because peers may use any number of other targets.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The veth pairs that a data path adds to the host: one for each {@link io.weir.dataplane.attach.PacketDelayLoop}, and
- * one for route lookups.
+ * The veth pairs that Weir creates on the host. FRAGMENTS and TICK delay packets; see {@link
+ * io.weir.dataplane.attach.PacketDelayLoop}. ROUTES is used for route lookups.
  */
 public enum DelayInterfaces {
     FRAGMENTS(0),

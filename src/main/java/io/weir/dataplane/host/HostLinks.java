@@ -68,9 +68,11 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         Set<Integer> tagged = all.stream()
                 .filter(link -> link.isKind(VLAN))
                 .map(NetworkLink::lower)
-                .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
+                // Find the tag-stripping interfaces that have a VLAN device, either directly or on their bond or
+                // bridge.
+                .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
-        // Find the interfaces that carry VLANs and strip their tags. The VLAN may also be on a parent bond or bridge.
+        // Find the interfaces that strip VLAN tags and lie under a VLAN device, directly or via a bond or bridge.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)

@@ -168,8 +168,8 @@ public final class HostRecord {
     }
 
     /**
-     * Records changes to the host. Call this before making them. An object that is already recorded is skipped, so that
-     * the record keeps its original value.
+     * Records changes to the host. Call this before making them. If a setting is changed twice, only the first change
+     * is recorded, because that entry holds the original value.
      */
     public void add(List<Entry> changes) {
         int before = entries.size();
@@ -214,8 +214,8 @@ public final class HostRecord {
     }
 
     /**
-     * Runs a task under a host-wide, non-reentrant lock. Each Weir instance records its host changes in a file. Hold
-     * the lock to read other instances' files and update this instance's file.
+     * Runs a task under a non-reentrant lock that all Weir instances on this host share. The lock protects the files in
+     * which the instances record their changes to the host.
      */
     static synchronized <T> T withHostLock(Supplier<T> work) {
         try (LockFile.Held _ = HOST_LOCK.lock()) {

@@ -49,7 +49,7 @@ public record MapSets(Path root) {
         return new Opened(own().map(MapSets::open).orElse(Map.of()), true);
     }
 
-    /** Lists the map directories that another version or an aborted migration has left. They may hold flows. */
+    /** Lists the map directories left over from another Weir version or an aborted migration. They may hold flows. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()

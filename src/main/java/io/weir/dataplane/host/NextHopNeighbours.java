@@ -46,8 +46,8 @@ public final class NextHopNeighbours {
     }
 
     /**
-     * Makes the kernel keep these next hops resolved, and releases the neighbour entries of former next hops. If no
-     * other Weir instance shares the host, the first call also cleans up entries from before a restart.
+     * Keeps these next hops resolved in the kernel's neighbour table, and releases those no longer needed. The first
+     * call also releases leftovers from before a restart, unless another Weir instance shares the host.
      */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
@@ -72,8 +72,8 @@ public final class NextHopNeighbours {
     }
 
     /**
-     * Releases all neighbour entries that Weir has marked, and returns their count. A Weir instance that is still
-     * running will add its entries again.
+     * Releases all of Weir's entries in the kernel's neighbour table, and returns their count. If Weir is still
+     * running, it adds them again.
      */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {

@@ -82,7 +82,7 @@ public record PinDirectory(Path root) {
             if (Files.isDirectory(entry) && (name.equals(LINKS) || MapSets.isSet(entry))) {
                 OwnFiles.close(entry);
                 OwnFiles.require(entry);
-            } else if (!name.contains(".")) { // only the kernel can create names with a dot, such as maps.debug
+            } else if (!name.contains(".")) { // names with a dot are the kernel's own files, such as maps.debug
                 throw new DataplaneException(
                         "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path",
                         0);
@@ -146,7 +146,7 @@ public record PinDirectory(Path root) {
         return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTER_MARKER);
     }
 
-    /** Whether a pin is a map. Any file name counts, because other Weir versions may use other map names. */
+    /** Treats every file as a pinned map, because other Weir versions may use other map names. */
     private static boolean isMap(Path pin) {
         return !Files.isDirectory(pin);
     }

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sets sysctls on macvlans, VLANs and bridges that are stacked on Weir's interfaces. When the data path passes a packet
- * to the kernel, such a device may receive it. New devices can appear at any time: keepalived creates its macvlans at
- * each start.
+ * Sets sysctls on the macvlans, VLANs and bridges on top of Weir's interfaces. These devices need the sysctls too,
+ * because they can receive packets that the data path passes to the kernel. New devices can appear at any time; for
+ * example, keepalived creates macvlans whenever it starts.
  */
 public final class StackedDevices {
 
@@ -57,8 +57,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores {@code route_localnet} on the interface's VRRP devices. Call this before detaching the data path; see
-     * {@link Sysctls#closeLocalnet}.
+     * Resets the sysctl {@code route_localnet} to its original value on keepalived's macvlans of this interface. Call
+     * this before detaching the data path, or other hosts could reach this host's loopback addresses.
      */
     public void closeLocalnet(String name) {
         above(Set.of(name))

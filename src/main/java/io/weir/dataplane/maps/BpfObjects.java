@@ -244,8 +244,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
 
     private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> wanted) {
         BpfObject object;
-        // Open one file at a time. A file takes megabytes of heap until it has been copied for libbpf, so the parallel
-        // loads at startup would otherwise make the heap grow.
+        // Opening an object file briefly takes megabytes of heap. Startup loads several objects in parallel, so open
+        // them one at a time to keep the heap small.
         synchronized (opening) {
             object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }
@@ -286,8 +286,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     }
 
     /**
-     * Starts the flow expiry timer, and retries after temporary errors. Such errors occur if no memory is free, or if
-     * the timer is running on another CPU, because a BPF program cannot wait.
+     * Starts the flow expiry timer. The attempt can fail if no memory is free, or if the timer is running on another
+     * CPU. A BPF program cannot sleep and retry, so this method does the retries.
      *
      * @param arm runs the BPF program that starts the timer; returns 0 or an errno
      * @param pause waits for a number of nanoseconds

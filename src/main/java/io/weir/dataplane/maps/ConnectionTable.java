@@ -15,7 +15,7 @@ import java.util.function.IntPredicate;
  */
 final class ConnectionTable {
 
-    /** Cleanups are batched, because each can take tens of milliseconds. */
+    /** A cleanup can take tens of milliseconds, so it handles up to this many removed targets and listeners. */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;
@@ -24,8 +24,8 @@ final class ConnectionTable {
     private final TargetTable targets;
 
     /**
-     * The number of targets and listeners removed since the last cleanup. Starts at 1 to force a cleanup of the
-     * previous process's counters.
+     * The number of targets and listeners removed since the last cleanup. It starts at 1, because the previous process
+     * may have left stale counters behind.
      */
     private int removals = 1;
 

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A Maglev table's target list has room for one entry per this many slots. */
+    /** A Maglev table is 16 times as long as its target list: 160 slots give room for about 10 list entries. */
     private static final int SLOTS_PER_ENTRY = 16;
 
     /** A Maglev table needs this many slots to get a target list. The data path scans smaller tables directly. */

@@ -12,7 +12,7 @@ final class PerCpu {
 
     private PerCpu() {}
 
-    /** Sums a value that is a single 64-bit counter. */
+    /** Sums a 64-bit counter over all CPUs. */
     static long sum(MemorySegment value) {
         return LongStream.of(value.toArray(ValueLayout.JAVA_LONG)).sum();
     }

@@ -22,7 +22,7 @@ public final class PortIndex {
     /** Whether the port index exists. Reads only the map's id, because opening the map needs {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
-        // the value is the inner map's id; 0: no inner map
+        // Looking up a map of maps returns the inner map's id, or 0 if there is none.
         return holder != null && holder.get(0).get(JAVA_INT, 0) != 0;
     }
 

@@ -57,8 +57,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual size. If this differs from the requested size, the existing flow limits
-     *     are kept
+     * @param buckets the actual number of buckets in the flow table. Existing flow limits are updated only if this
+     *     number matches {@code sizes}
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());

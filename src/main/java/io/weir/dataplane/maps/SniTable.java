@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Schedules the deletion of unused SNI counters for the next SNI route change. A configuration change removes
-     * listeners before routes, so one cleanup covers the whole change.
+     * Notes that some SNI counters may now be unused. They are deleted later, when an SNI route changes. A reload
+     * removes all listeners before it removes routes, so it needs only one cleanup.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

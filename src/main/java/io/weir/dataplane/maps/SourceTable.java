@@ -31,8 +31,8 @@ import java.util.stream.IntStream;
 public final class SourceTable {
 
     /**
-     * How long a source address's number stays reserved after {@link #number} returns it. This gives the caller time to
-     * store the number in a BPF map.
+     * An index returned by {@link #number} is not reused for this long, so that the caller has time to write it to a
+     * BPF map.
      */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -52,7 +52,7 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never evicts an address. Use it only to add a few addresses. */
+    /** Use this constructor only to add a few addresses, because the resulting table never frees an entry. */
     public SourceTable(BpfMaps maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }

@@ -57,7 +57,7 @@ public final class TargetTable {
     /**
      * Stores the route to a target, for flows with source NAT.
      *
-     * @param source the number of the {@link SourceTable} entry that holds the source address for this target
+     * @param source the source address to use for this target, as an index in the {@link SourceTable}
      * @param networkBits the prefix length of the target's network, or 0 if this host is not in that network
      */
     public void putRoute(int index, int source, int networkBits) {

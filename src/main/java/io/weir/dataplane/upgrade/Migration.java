@@ -183,10 +183,10 @@ final class Migration {
     }
 
     /**
-     * Takes over the replicas that packets turned into local flows in the old table after the first pass. The peers
-     * learn that this node owns those flows, so the new table must own them too.
+     * Repeats recent flow takeovers in the new table. While the old table is being copied, a packet can make this node
+     * take over a peer's flow there. The peers are told of the new owner, so the new table must agree.
      *
-     * @param since a time just before the first pass began, in jiffies
+     * @param since a time just before the copying began, in jiffies
      */
     void claimMovedFlows(long since) {
         FlowCommands.Batch<EarlierFlow> batch = commands.batch(
@@ -252,11 +252,11 @@ final class Migration {
     }
 
     /**
-     * Closes copied flows whose originals have expired from the old maps. Call {@link #complete} on all migrations
-     * first.
+     * Closes flows that ended during the upgrade. Such a flow is in the new table, but no longer in any old table. Call
+     * {@link #complete} on all migrations first.
      *
-     * <p>Does nothing if the new table carried traffic before the copy, because live flows could then lack an original
-     * too.
+     * <p>Does nothing if the new table was already in use before the copy. Flows that began in the new table would then
+     * be closed by mistake.
      *
      * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * Matches the fields (name:size) of a flow record in Weir's second release. The last byte is either "scales" (with
-     * SNI routing) or zero padding. The fields needed for an upgrade have not moved since that release.
+     * Matches the flow record layout of Weir's second release, written as "name:size" for each field. Builds without
+     * SNI routing have zero padding in place of "scales". An upgrade reads only fields that have not moved since.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"

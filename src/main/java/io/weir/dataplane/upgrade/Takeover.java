@@ -29,42 +29,41 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Replaces the attached BPF programs with newly loaded ones. If the new programs cannot reuse every pinned map, the
- * flows are copied from the old set of maps to a new set. The steps are:
+ * Replaces the attached BPF programs with newly loaded ones. If the new programs cannot reuse every pinned map,
+ * this class creates new maps and copies the flows into them. The steps are:
  *
  * <pre>
- * MADE       the new set is pinned, but nothing uses it
- * COPIED     the flows are copied to the new set
- * ANNOUNCED  programs may now use the new set
- * REPLACED   one hook's program was replaced
- * EXPIRY     the expiry timer runs on the new set
- * COMPLETED  the flows established since the first copy are copied too
- * RETIRED    the old sets are no longer read
- * ENFORCED   the new set is renamed to be the active set
- * TIDIED     the old sets are removed
+ * MADE       pin the new maps
+ * COPIED     copy the flows to the new maps
+ * ANNOUNCED  record that programs may now use the new maps
+ * REPLACED   replace the program (once per hook)
+ * EXPIRY     start the expiry timer on the new maps
+ * COMPLETED  copy the flows that were established since the first copy
+ * RETIRED    stop reading the old maps
+ * ENFORCED   rename the directory of the new maps to mark them as active
+ * TIDIED     remove the old maps
  * </pre>
  *
- * The attached programs keep forwarding if the process crashes at any step. The next start sees from the directory
- * names of the {@link MapSets} how far the takeover got, and recovers as follows:
+ * Forwarding continues if the process crashes at any step. The directory names record the progress (see
+ * {@link MapSets}), so the next process can recover:
  *
  * <ul>
- *   <li>After a crash before ANNOUNCED, it removes the new set.
- *   <li>After a crash between ANNOUNCED and RETIRED, it merges the flows of both sets.
- *   <li>After a later crash, it removes the old sets.
+ *   <li>After a crash before ANNOUNCED, it removes the new maps.
+ *   <li>After a crash between ANNOUNCED and RETIRED, it merges the flows of the old and new maps.
+ *   <li>After a later crash, it removes the old maps.
  * </ul>
  *
- * <p>Flow expiry is paused until RETIRED, so that no flow expires in both sets and is counted twice. If the process
- * crashes, the pause ends by itself within 60 seconds.
+ * <p>Flow expiry is paused until RETIRED. Otherwise a flow and its copy could both expire and be counted twice.
+ * After a crash, expiry resumes by itself within 60 seconds.
  *
- * <p>A flow that begins just after COPIED is missing from the new set until COMPLETED. If its listener is configured
- * with a VIP, the flow continues anyway: such a listener accepts packets in mid-connection, and hashing selects the
- * same target again.
+ * <p>A flow that begins just after COPIED is missing from the new maps until COMPLETED. It still works if its
+ * listener has a VIP: the listener accepts packets in mid-connection, and the hash selects the same target.
  */
 public final class Takeover implements AutoCloseable {
 
     /**
-     * The second pass of a {@link Migration} also copies flows created up to this long before the first pass, because
-     * the BPF clock lags.
+     * A safety margin for the lag of the BPF clock. A {@link Migration} copies all flows, and then those that were
+     * created in the meantime. That second pass looks this much further back.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -129,8 +128,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // refusal() loads the SNI program, which creates its maps. Ignore a load error, as only SNI routes need the
-            // program.
+            // Load the SNI program to create its maps. refusal() does that and returns any load error. Ignore the
+            // error, because only SNI routes need the program.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -285,9 +284,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. This method temporarily sets
-     * the high watermark to 0, because the expiry timer frees such flows early only if the table looks at least half
-     * full.
+     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer keeps such
+     * flows for a while, unless the table is at least half full. To make the table look full, this method temporarily
+     * sets the high watermark to 0.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);

@@ -99,8 +99,8 @@ public record CheckResults(
     }
 
     /**
-     * Whether this node's check finds the target healthy, and no node reports a failed check. If so, this node may
-     * leave further checks to its peers.
+     * Whether this node may let its peers check the target. The target must be healthy here, and no node may have
+     * reported a failed check.
      */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);

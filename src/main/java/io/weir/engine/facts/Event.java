@@ -134,8 +134,8 @@ public sealed interface Event {
     }
 
     /**
-     * An event that reports something observed, such as a health check result. The engine never refuses a fact. If
-     * several facts of one type wait in the queue, they are merged into one.
+     * An observation, such as a health check result. The engine never refuses these events. Its queue merges waiting
+     * events of the same type into one.
      */
     sealed interface Fact extends Event {
         /**
@@ -153,13 +153,13 @@ public sealed interface Event {
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
-     * The state that was saved before a restart. This event arrives before the first configuration.
+     * Restores the state that was saved before a restart. This event arrives before the first configuration.
      *
-     * @param conditions the targets' runtime state. Health check results from peers are not included
+     * @param conditions the targets' runtime state, without the peers' health check results
      * @param overrides the interfaces that the operator attached (true) or detached (false)
-     * @param circuits the peers' circuit breaker updates that this node has applied. It must not apply them again
-     * @param drains the peers' drain updates that this node has applied
-     * @param draining the peers that the unfinished drains were still waiting for
+     * @param circuits circuit breaker updates already applied from peers, kept so that none is applied twice
+     * @param drains drain updates already applied from peers
+     * @param draining the peers whose connections must also end before a drain is complete
      */
     record Restored(
             Conditions conditions,

@@ -44,8 +44,8 @@ public final class Failovers {
     }
 
     /**
-     * Implements {@code :failback false} by draining the targets that a backup has replaced. Also ends these drains
-     * when needed. Returns the same state object if nothing changes.
+     * Implements {@code :failback false}. Drains a target when a backup replaces it, and undrains the target when it is
+     * needed again. Returns the same state object if nothing changes.
      *
      * @param planned the proxies, with the weights computed for this state
      */
@@ -70,8 +70,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // Undrain the targets that are needed again. Skip a target if another group still uses a backup in its place,
-        // because a drain covers all groups.
+        // Undrain the targets that are needed again. A target can be in several groups, but has only one drain state.
+        // So keep it drained while any of its groups has failed over to a backup.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }

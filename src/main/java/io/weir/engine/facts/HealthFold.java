@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // A null result means that checks have stopped, so forget the target's status. But keep the status UNKNOWN:
-            // the target may just have been re-added, and must wait for its first check.
+            // A null result means that the target is no longer checked, so remove its status. Do not remove an UNKNOWN
+            // status, because the target may just have been re-added and must wait for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);

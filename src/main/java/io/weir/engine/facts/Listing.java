@@ -27,11 +27,11 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
 
     /**
      * @param tier the rank of the target's SRV priority: 0 for primary targets, 1 for the first backups, and so on
-     * @param host the host name by which the source lists the target
+     * @param host the target's host name, as given in the SRV record or the target file
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** Converts this member to a target, and scales its weight by {@code source.weight()} percent. */
+        /** Converts this member to a target. The weight of {@code source} is a percentage: 50 halves the weight. */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

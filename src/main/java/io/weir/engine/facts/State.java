@@ -233,7 +233,7 @@ public record State(
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
-    /** Returns those targets that are not configured. The former addresses of a host name count as configured. */
+    /** Returns the targets that match neither a configured address nor a current or former DNS result. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
         return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
                 .orElse(Set.of());

@@ -33,7 +33,7 @@ public final class StateFold {
         return fold(state, event, Map.of(), now);
     }
 
-    /** @param connections the number of this node's connections to each target that the event starts to drain */
+    /** @param connections if the event starts a drain, this node's connection count for each affected target */
     public static State fold(State state, Event event, Map<ProxyTarget, Long> connections, long now) {
         return switch (event) {
             case Event.Apply apply -> applied(state, apply.desired());

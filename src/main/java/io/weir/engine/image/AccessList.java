@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /** Creates an access list with only an id. It stands for a list that is already in the kernel. */
+    /** Returns a reference to a list that is already in the kernel. It holds the id, but no prefixes. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }

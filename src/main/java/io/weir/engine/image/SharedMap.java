@@ -146,7 +146,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return pieces.get(piece(key)).get(key);
         }
 
-        /** A null value removes the key. Returns the replaced value. */
+        /** Sets a key's value, and returns the previous value. Passing null removes the key. */
         public @Nullable V put(K key, @Nullable V value) {
             int piece = piece(key);
             V old = pieces.get(piece).get(key);

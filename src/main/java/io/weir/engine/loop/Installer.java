@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach or detach. {@code backoff} applies only when the same write is retried. */
+    /** A failed attach or detach. {@code backoff} delays retries of this write, but does not delay other writes. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -50,8 +50,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to enable SNI routing if the kernel cannot load the SNI programs, because the proxy would stop accepting
-     * connections. The check is skipped at startup, so that the other proxies can run.
+     * Refuses to enable SNI routing if the kernel cannot load the SNI programs. Without them, the proxy could not
+     * accept connections. Startup skips this check, so that the other proxies can still run.
      */
     void requireServable(State before, State after) {
         Set<String> gaining = withSniRoutes(after);
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // If any interface has just failed, keep this one attached, because the change may be rolled back.
+                // Skip the detach if an earlier attach or detach failed, because the change may be rolled back.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

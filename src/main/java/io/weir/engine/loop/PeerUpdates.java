@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Two causes of an open circuit are not sent to peers. One is a missing route, which affects only this
-            // host. The other is failed health checks, which are sent separately so that peers can verify them.
+            // Do not tell peers if the circuit opened because of a missing route or failed health checks. A missing
+            // route affects only this host. Check results are sent separately, so that peers can verify them.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

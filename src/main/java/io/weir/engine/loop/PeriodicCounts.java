@@ -57,7 +57,7 @@ final class PeriodicCounts {
         if (wantsCircuits(state)) {
             next = circuitsAt;
         } else {
-            previous = Map.of(); // discard old counts, in case a circuit breaker is enabled later
+            previous = Map.of(); // a circuit breaker that is enabled later must not count old errors
         }
         if (!draining(state).isEmpty()) {
             next = Math.min(next, drainsAt);
@@ -94,7 +94,7 @@ final class PeriodicCounts {
         if (event instanceof ClusterUpdate update) {
             try {
                 return connections(update.newDrains(state), ids);
-            } catch (DataplaneException unreadable) { // a peer's drain must take effect even without the counts
+            } catch (DataplaneException unreadable) { // apply the peer's drain even if counting connections fails
                 errors.accept(String.valueOf(unreadable.getMessage()));
             }
         }
@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that each target's drain must wait for. These include connections whose proxy is unknown.
-     * They arise when a listener changes, because its proxy then gets a new id.
+     * Counts the connections that each target's drain must wait for. A proxy gets a new id when its listener changes,
+     * so connections with an outdated proxy id are counted too.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

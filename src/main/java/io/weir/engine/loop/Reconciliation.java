@@ -89,7 +89,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // apply newly queued events first, as the commands may depend on them
+            if (!late.isEmpty()) { // more events have arrived; apply them before commands that may need them
                 sendToPeers();
                 fold(late, now);
             }
@@ -204,7 +204,7 @@ final class Reconciliation {
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             Optional<DataplaneException> failure = commandFailure(hookErrors);
-            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors only if no command will report them
+            if (accepted.isEmpty() || failure.isEmpty()) { // otherwise the failed commands report the errors
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (failure.isPresent() && mustRollBack) {
@@ -308,8 +308,8 @@ final class Reconciliation {
     }
 
     /**
-     * Combines the attach and detach errors into one exception for the pending commands. Ignores errors on reply-only
-     * interfaces, because Weir can translate replies at egress instead.
+     * Combines the attach and detach errors into one exception for the pending commands. Skips auto-detected interfaces
+     * that only receive the targets' replies, because the egress hook can translate those replies instead.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. Peers stop checking a removed target and report it as healthy,
-     * so its health notices would be misleading.
+     * Whether service discovery has removed the target. Its health notices are then suppressed: peers withdraw their
+     * failure reports for a removed target, which would look like a recovery.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

@@ -43,7 +43,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
     /**
      * @param endpoint the address and port; empty while the host name is unresolved
-     * @param keepsDatagrams whether existing UDP flows and persistence entries stay on the target at weight zero
+     * @param keepsDatagrams whether the target keeps its UDP flows and persistence entries when its weight is 0
      */
     record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
 
@@ -182,8 +182,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /**
      * Whether an out-of-service target keeps its UDP flows and persistence entries.
      *
-     * <p>With a persistence table, even a fully drained target keeps them, so that FTP data connections reach the same
-     * server as their control connection.
+     * <p>With a persistence table, clients stay on their target even after its drain has finished. FTP needs this,
+     * because a new data connection must reach the server that has the control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Decides to which interfaces the data path should be attached, and why.
+ * Selects the interfaces that need the data path, with the reason for each.
  *
  * @param replies the interfaces that lead to the targets; see also {@link #LOOPBACK_ADDRESS}
  */
@@ -64,7 +64,7 @@ public record Hooks(Set<String> replies) {
         return hooks;
     }
 
-    /** Returns the reasons to attach to each interface. Includes interfaces that do not exist at the moment. */
+    /** Maps each interface name to the reasons why Weir should attach to it. The interface need not exist yet. */
     public Map<String, Set<Purpose>> purposes(State state) {
         Map<String, Set<Purpose>> purposes = new TreeMap<>();
         Set<String> listening = new HashSet<>();
@@ -92,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // For a target at 127.0.0.1 or ::1, attach to loopback only if a proxy translates between IPv4 and IPv6.
-        // Failover is irrelevant here, because peers have no flows to such a target.
+        // A target at 127.0.0.1 or ::1 needs the loopback interface only for IPv4/IPv6 translation. Flows taken over
+        // from a peer never go to such a target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }
@@ -113,7 +113,7 @@ public record Hooks(Set<String> replies) {
         return state.links().orElseThrow().values().stream().anyMatch(link -> link.index() == hook.interfaceIndex());
     }
 
-    /** Keeps the attachments from before a restart, until the routes to the targets are known. */
+    /** After a restart, keeps Weir attached to its previous interfaces until the routes to the targets are known. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

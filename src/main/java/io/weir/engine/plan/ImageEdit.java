@@ -76,7 +76,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // Find the deleted listeners. Removing only those lets the old and new maps share their unchanged entries.
+        // Remove only the listeners that are really gone, so that unchanged map entries need not be copied.
         Set<ServiceKey> gone = new HashSet<>();
         parts.removed.proxies().forEach(part -> gone.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

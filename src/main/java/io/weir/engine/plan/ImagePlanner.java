@@ -114,7 +114,7 @@ public final class ImagePlanner {
         proxyParts.added.forEachGroupUse(groups::claim);
     }
 
-    /** Records which new target group replaces which old one, so that the new group can inherit the old id. */
+    /** Records the replacement for each old target group, so that the replacement can reuse the old group's id. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();

@@ -8,13 +8,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The current state of the data path, which the planner needs in order to reuse ids and detach interfaces safely.
+ * The current state of the data path. The planner uses it to decide when to reuse an id or detach an interface.
  *
- * @param image the contents of the BPF maps. An id is not reused while it appears in these maps
+ * @param image the contents of the BPF maps. Ids in these maps must not be reused
  * @param idleTargets the indices of targets without flows
- * @param replicaTargets the targets that still need a map index because replicated TCP connections go to them
+ * @param replicaTargets the targets of replicated TCP connections. Each still needs a map index
  * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
- * @param checksRetiring true to look for remaining connections on interfaces whose listeners were removed
+ * @param checksRetiring whether to look for remaining connections on interfaces whose listeners were removed
  */
 public record Installed(
         Image image,

@@ -115,8 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags are
-     * merged into one range, if {@link #ranges} marked their block of 1,024 ports as containing a range.
+     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags become
+     * one range. Ports stay separate if their block of 1,024 ports had no range before (see {@link #ranges}).
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -54,14 +54,14 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** The indices of the targets that serve each listener port range. Covers only new and changed target groups. */
+    /** Maps listener port ranges to target indices. Targets of unchanged groups are left out. */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
         /**
-         * Calls the visitor for each use of a target group. Each proxy uses its default group once, and each route uses
-         * its group once per BPF map entry.
+         * Visits each reference to a target group. A proxy has one reference, to its default group. A route has one
+         * reference for each of its BPF map entries.
          */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
@@ -234,7 +234,7 @@ final class ProxyParts {
             return List.copyOf(own);
         }
 
-        /** @param route supplies the name of the group's route for error messages; empty for the default group */
+        /** @param route supplies the route name for error messages, or "" for the proxy's default group */
         private GroupPart group(
                 Group group, boolean isPersistent, boolean served, @Nullable GroupPart last, Supplier<String> route) {
             boolean persistent = inputs.isByClient(isPersistent);

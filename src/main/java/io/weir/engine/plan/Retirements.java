@@ -16,14 +16,13 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>A flow does not store its interface. This class assumes that a flow uses an interface if two conditions hold.
- * First, the flow began before the interface's last listener was removed. Second, the flow's proxy once listened on the
- * interface, or has been deleted.
+ * <p>Flows do not store their interface, so this class must guess. Suppose eth0 loses its last listener at noon. A flow
+ * from before noon then keeps eth0 attached if its proxy ever listened on eth0, or if its proxy was deleted.
  *
- * @param listeners maps an interface index to the ids of the existing proxies that have ever listened there
- * @param since maps an interface index to the time when its last listener was removed
- * @param inherited the interfaces that an earlier process attached. Any proxy with a flow older than {@code startedAt}
- *     is assumed to have listened on them
+ * @param listeners for each interface index, the ids of the existing proxies that have ever listened there
+ * @param since for each interface index, the time when it lost its last listener
+ * @param inherited the interfaces attached before a restart. Their history is unknown, so every proxy with a flow from
+ *     before {@code startedAt} counts as a former listener
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
@@ -51,7 +50,7 @@ public record Retirements(
 
     /**
      * @param proxies the ids of all proxies, by name
-     * @param wanted the attachments that listeners, replies or the operator need
+     * @param wanted the interfaces that Weir must attach to: for listeners, for replies, or on operator request
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
@@ -114,8 +113,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that have no listeners left. They adopt a new XDP mode only if it is {@code
-     * AUTO} or {@code TC}. A driver could refuse other modes, and an unused interface must not make a reload fail.
+     * Returns the attachments of interfaces that have no listeners left. A reload must not fail on such an interface.
+     * So it keeps its XDP mode, unless the new mode is AUTO or TC, which no driver can refuse.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

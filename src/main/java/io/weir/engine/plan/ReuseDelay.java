@@ -48,8 +48,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets whose reuse delay has expired, to check them for open flows. The delay starts
-     * when the target or its listener is removed.
+     * Returns the target indices that are due to be checked for open flows. An index is due {@link #targetMs}
+     * milliseconds after its target or listener was removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

@@ -36,13 +36,13 @@ final class TableNumbers {
     private final TargetNumbers indices;
     private final long now;
 
-    /** The Maglev tables whose reference count may have changed to or from zero. */
+    /** The Maglev tables that may have gained their first user or lost their last one. */
     final Set<Slice> touched = new HashSet<>();
 
     /**
-     * @param inMaps the Maglev tables that are now in the BPF maps, even if they are missing from {@code before}
-     * @param isRecovered true if {@code before} was read from the maps after a restart; tables that are no longer
-     *     needed are then freed
+     * @param inMaps all Maglev tables that the BPF maps currently hold
+     * @param isRecovered true if the previous tables ({@code before}) were read from the BPF maps after a restart. Any
+     *     unused ones are then freed
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;

@@ -15,7 +15,7 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /** The number of indices reserved for configured targets, as opposed to targets known only from peers' flows. */
+    /** The number of indices reserved for configured targets, so that replicated flows cannot use up all indices. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -58,8 +58,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. The
-     * reference is released at once, but an index is freed only after the target's flows have ended.
+     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here.
+     * Calling release() at once is safe, because a target keeps its index as long as it has flows.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -28,12 +28,12 @@ public final class TrialPlan {
 
     private TrialPlan() {}
 
-    /** Describes what does not fit into the BPF maps; empty if all fits. Targets with host names are not counted. */
+    /** Returns an error message if the configuration is too large for the BPF maps. Ignores host name targets. */
     public static Optional<String> shortage(Desired desired) {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, assuming one address per host name. Empty if there are no host names. */
+    /** Describes what would overflow the BPF maps if each host name had one address. Empty without host names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

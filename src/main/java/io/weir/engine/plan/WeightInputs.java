@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether target selection hashes only the client's address. A persistence table also needs this, so that parallel
-     * connections reach the same target before the client has an entry.
+     * Whether the hash that selects a target covers only the client's address. With a persistence table, this sends a
+     * new client's parallel connections to one target, even before the client is in the table.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

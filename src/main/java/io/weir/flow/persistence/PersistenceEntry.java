@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for the same client. The newer entry wins. It gets the later of the two expiry times if both
-     * entries have the same server address, or if an operator has cleared it.
+     * Merges two entries for the same client, and returns the newer one. The result gets the longer lifetime of the two
+     * if both entries have the same server address, or if an operator has cleared the newer entry.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

@@ -14,9 +14,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Replicates the session persistence table between all nodes. A peer gets the whole table when its link comes up, and
- * then gets this node's changes at intervals. Between these updates, the peer learns a new client's target only from
- * replicated flows. Nothing is acknowledged, because a link either delivers all frames or goes down.
+ * Replicates the session persistence table to all peers. A peer gets the whole table when it connects, and then
+ * periodic updates. Until the next update, it relies on flow replication to learn about new clients. No acknowledgments
+ * are needed, because a link either delivers all frames or goes down.
  */
 public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
@@ -32,7 +32,7 @@ public final class PersistenceExchange {
         private final Predicate<byte[]> link;
         private final Deque<byte[]> waiting = new ArrayDeque<>();
 
-        /** When entries were last collected for this peer; empty before the first transfer. */
+        /** When the last update for this peer was prepared; empty before the first update. */
         private OptionalLong sentAt = OptionalLong.empty();
 
         Peer(Predicate<byte[]> link) {

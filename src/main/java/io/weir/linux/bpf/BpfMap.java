@@ -194,7 +194,7 @@ public final class BpfMap extends BpfHandle {
         stale.forEach(key -> remove(MemorySegment.ofArray(key.array())));
     }
 
-    /** Returns a mutable copy of the keys of a map with 32-bit keys. */
+    /** Returns the map's keys as a new mutable set. The keys must be 32 bits wide. */
     public Set<Integer> intKeys() {
         Set<Integer> keys = new HashSet<>();
         forEach((key, _) -> keys.add(key.get(JAVA_INT, 0)));

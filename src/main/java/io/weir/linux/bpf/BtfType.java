@@ -6,9 +6,9 @@ import java.util.List;
  * One raw entry of the BTF type section.
  *
  * @param kind a BTF_KIND_* constant
- * @param sizeOrType the size in bytes, or the type id of a pointer's target, an aliased type or an array's element
+ * @param sizeOrType the size in bytes. For a pointer, alias or array, it is the id of the underlying type instead
  * @param count the number of array elements
- * @param members the fields of a struct with their bit offsets, the constants of an enum, or the variables of a section
+ * @param members a struct's fields (with bit offsets), an enum's constants, or a section's variables
  */
 record BtfType(int kind, String name, int sizeOrType, int count, List<Member> members) {
 

@@ -42,8 +42,8 @@ public final class KernelProbes {
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // EINVAL and ENOSYS are not permission errors. They mean that the kernel lacks TC programs or BPF. After any
-        // other error, the probes cannot be trusted.
+        // EINVAL and ENOSYS mean that the kernel lacks TC programs or BPF, so the probes are still meaningful. Treat
+        // any other error as a lack of permission.
         boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }

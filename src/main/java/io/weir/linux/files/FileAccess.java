@@ -36,7 +36,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** Returns the topmost directory whose entries other users can replace. */
+    /** Returns the topmost directory in which other users can replace files or subdirectories. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
  *
- * <p>Older Weir versions lock a different, world-readable file. To exclude those versions, this class locks that legacy
- * file too. The legacy lock is a shared lock, so that users with only read access cannot block it.
+ * <p>Older Weir versions use a world-readable lock file, so this class also takes a read lock on that file. A write
+ * lock would be unsafe there, because any user could block it by holding a read lock.
  */
 public final class LockFile {
 

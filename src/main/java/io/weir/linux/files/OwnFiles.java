@@ -325,8 +325,8 @@ public final class OwnFiles {
     }
 
     /**
-     * If root created the file in the service user's directory, makes the service user the file's owner, so that the
-     * service can use the file.
+     * Changes a new file's owner from root to the service user, so that the service can use the file. This applies only
+     * in directories that the service user owns.
      */
     private static void assignToServiceUser(Path created) throws IOException {
         Path directory = created.getParent();

@@ -17,8 +17,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Captures selected packets that arrive for this host's MAC addresses, before TC, the firewall and routing (packet(7)).
- * A packet is captured once on each interface that it passes, such as a NIC and its VLAN. Needs CAP_NET_RAW.
+ * A filtered packet(7) socket; needs CAP_NET_RAW. It captures packets sent to this host's MAC addresses, before TC, the
+ * firewall and routing see them. A packet appears once per interface, for example on a NIC and on its VLAN.
  */
 public final class PacketTap implements AutoCloseable {
 

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
  * The BGP routes that bring the targets' replies back in full NAT. Each node announces host routes for its own NAT
  * source addresses. It also announces the enclosing networks, so that it can receive the replies for a failed peer.
  *
- * <p>Limitation: while a peer is down, PROXY protocol connections can stall if their target runs on a node. The router
- * may send the target's replies back to that node. They look forged there, because they arrive on an unexpected
- * interface. The node therefore does not track their TCP state, which PROXY header handling needs.
+ * <p>Limitation: suppose that node A is down and a target runs on node B. The router may send the target's replies back
+ * to B. They arrive on an unexpected interface, so B treats them as forged and does not track their TCP state. PROXY
+ * protocol connections need that state, so they can stall.
  */
 public final class SourcePrefixes {
 

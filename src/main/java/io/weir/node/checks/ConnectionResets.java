@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Select the failed targets whose connections must be reset. A newly failed target is always selected. It is
-        // selected again if it gains connections, for example from a peer, but not while it serves as a last resort.
+        // Reset a target's connections when it fails, and again if it gains more, for example from a peer. Postpone the
+        // repeat while the failed target is still in use for lack of healthy targets.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report the failure again if the engine has the wrong kind of cause: local (no route or link) versus remote.
-        // That happens after a restart, or when the cause changes.
+        // The engine records whether a failure is this host's fault (no route or link). That flag can be wrong after a
+        // restart, or when the cause changes. Report the failure again to correct the flag.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** When the set of unhealthy targets exceeds this size, it is purged of targets that no longer exist. */
+    /** When more targets than this are recorded as unhealthy, those that no longer exist are forgotten. */
     private static final int CLEANUP_SIZE = 1_024;
 
     private final Engine engine;

@@ -102,7 +102,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sets the host names to track. Names of targets are resolved periodically; names in source routes are only cached.
+     * Sets the host names to track. The names of targets are resolved periodically. Names in source routes are not, but
+     * their current addresses are saved in the DNS cache.
      */
     void update(Snapshot snapshot) {
         Desired desired = snapshot.desired().orElseThrow();
@@ -128,8 +129,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sends a name's addresses to the engine. Does so even after a failed lookup, because they may come from the DNS
-     * cache file, which the engine cannot read.
+     * Sends a host name's addresses to the engine, even after a failed lookup. The addresses may come from the DNS
+     * cache file, and the engine cannot read that file itself.
      */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {

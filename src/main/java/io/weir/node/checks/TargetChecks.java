@@ -94,8 +94,8 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Peers check some targets for this node. Skip those targets, unless they are not healthy or a peer reports a
-        // failure.
+        // Skip the health checks that are assigned to peers, as long as this node and the peers agree that the target
+        // is healthy.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
@@ -122,8 +122,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether a proxy's health checks can be reused. A checked proxy with host names needs new checks after any change,
-     * because the names may have new addresses.
+     * Whether a proxy's health checks can be reused. If the proxy uses host names, any status change requires new
+     * checks, because the names may have new addresses.
      */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();
@@ -134,7 +134,7 @@ final class TargetChecks implements AutoCloseable {
         return proxy.names().findAny().isEmpty() && (old == proxy || isReweighted(old, proxy));
     }
 
-    /** Whether the proxies differ only in weights, target options or route conditions, which health checks ignore. */
+    /** Whether only weights, target options or route conditions changed. These do not affect health checks. */
     static boolean isReweighted(Proxy before, Proxy after) {
         List<Target> earlier = before.targets().toList();
         List<Target> later = after.targets().toList();

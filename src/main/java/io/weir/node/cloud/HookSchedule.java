@@ -5,27 +5,24 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides when to call the address hook. The hook is the operator's program that routes addresses to this host, for
- * example through a cloud API. It has two commands: {@code status} succeeds if the addresses are routed to this host,
- * and {@code take} routes them here. One schedule covers one list of addresses while this node is the master. Times are
- * in milliseconds.
+ * Decides when to call the address hook, the operator's program that routes addresses to this host (for
+ * example through a cloud API). The hook's {@code take} command routes the addresses here, and its
+ * {@code status} command checks that they are here. One schedule covers one list of addresses while this
+ * node is the master. Times are in milliseconds.
  *
  * <pre>
- * call     result    next call
- * (start)            status, at once
- * status   success   status, after a pause
- * status   failure   take, at once
- * take     any       status, after a pause
+ * call     result                        next call
+ * (start)                                status, at once
+ * status   success                       status, after a pause
+ * status   failure                       take, at once
+ * take     any, on the first attempt     status, after 1 s
+ * take     success after a failed take   status, after 1 s
+ * take     all other cases               status, after a pause
  * </pre>
  *
- * <p>The pause starts at 1 s, because a late {@code take} of the previous master may still move the addresses away. The
- * pause then doubles up to 10 s. The calls never stop, because a split brain can also move the addresses away.
- *
- * <p>A failure does not reset the pause to 1 s. Otherwise a failing API, or two competing masters, could exhaust the
- * API's rate limit.
- *
- * <p>Two kinds of {@code take} are always verified after only 1 s: the first attempt since the start or since the
- * last successful {@code status}, and a successful attempt that follows a failed one.
+ * <p>The pause starts at 1 s, because the previous master may still be moving the addresses to itself. It
+ * doubles up to 10 s. Failures do not reset it, so that a failing API or two competing masters cannot exhaust
+ * the API's rate limit. The calls never stop, because a split brain can move the addresses away at any time.
  */
 final class HookSchedule {
 
@@ -60,8 +57,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the hook's current error. A nonzero exit of {@code status} is no error before {@code take} has run,
-     * because the addresses have not been moved yet.
+     * Returns the hook's current error. A failed {@code status} command counts as an error only after a successful
+     * {@code take} command. Until then, the addresses are not expected to be routed to this host.
      */
     Optional<String> failure() {
         return failure;
@@ -94,7 +91,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records a hook call that ended without an exit code. This is always an error, as the routing is unknown. */
+    /** Records a hook call that gave no exit code. This is an error, because Weir cannot tell where the VIPs are. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");

@@ -16,14 +16,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Selects the VIPs and source addresses that this node owns as the master.
+ * Selects the VIPs and source addresses that this node owns. They depend on the node's role:
  *
  * <ul>
- * <li>A node without peers owns all the addresses. So does the master of all VRRP instances. This includes routed VIPs,
- *     which need not be on an interface.
- * <li>The master of only some VRRP instances owns the addresses that are on this host's interfaces. So does a node that
- *     has a peer but no {@code :vrrp-notify-fifo}, and therefore does not know its role.
- * <li>Any other node owns no addresses.
+ * <li>Standalone, or master of all VRRP instances: all addresses, even routed VIPs that are on no interface.
+ * <li>Master of only some VRRP instances: the addresses on this host's interfaces.
+ * <li>Unknown role (a peer exists, but no {@code :vrrp-notify-fifo}): the addresses on this host's interfaces.
+ * <li>Any other role: no addresses.
  * </ul>
  */
 public final class MasterAddresses {
@@ -68,8 +67,8 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // Trust a VRRP role from before Weir's start only if keepalived is running now. It may have been killed in the
-        // meantime.
+        // A stored VRRP role may be stale, because keepalived may have been killed while Weir was down. So trust a
+        // stored role only if keepalived is running now.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

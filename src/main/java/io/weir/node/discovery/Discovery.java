@@ -34,12 +34,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Watches the sources of a node's targets: SRV records and files. A source is identified by its {@link
+ * Watches the SRV records and files that list a node's targets. Each such source is identified by its {@link
  * TargetSource#text}. Threads start when the first source is added.
  *
  * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
  *
- * <p>A rollback may restore a source that is now unreadable. That source may have no targets until a read succeeds.
+ * <p>If a configuration rollback restores an unreadable source, its target list may be empty until a read succeeds.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -105,9 +105,7 @@ public final class Discovery implements AutoCloseable {
                 Thread.ofPlatform().name("weir-target-file").daemon().factory());
     }
 
-    /**
-     * Records the configured SRV names and target files, without blocking. Call {@link #load} to start watching them.
-     */
+    /** Notes which SRV names and target files to watch. Does not block: only {@link #load} starts reading them. */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()

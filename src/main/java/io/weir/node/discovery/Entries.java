@@ -52,8 +52,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // An SRV answer may omit some of a host's addresses. If the host seems to have lost an address family
-                // (IPv4 or IPv6), use an empty list to force a separate DNS lookup.
+                // An SRV answer may omit some of a host's addresses. If the host had IPv6 (or IPv4) before and now has
+                // none, ignore the answer's addresses. The host then gets its own DNS lookup.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

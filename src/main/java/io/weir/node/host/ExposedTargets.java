@@ -20,10 +20,10 @@ import java.util.stream.Collectors;
 
 /**
  * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
- * forwarding. If it is unknown whether a firewall blocks that traffic, the warning gets a caveat or is omitted.
+ * forwarding. If the firewall's rules are unreadable, this check stays silent or marks its warning as uncertain.
  *
  * @param passes tests whether the firewall lets a packet through
- * @param caveat a prefix for the warning, used if the firewall's rules cannot be read
+ * @param caveat the prefix that marks a warning as uncertain
  * @param interfaces tests whether this host has an interface with a given name
  */
 record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
@@ -34,7 +34,7 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
-    /** Creates a check for this thread's network namespace. {@code firewall} is empty if nft cannot list the rules. */
+    /** @param firewall the rules of this thread's network namespace; empty if nft cannot list them */
     static ExposedTargets behind(Optional<Firewall> firewall) {
         Predicate<String> interfaces = name -> NetworkInterfaces.index(name).isPresent();
         if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {

@@ -68,8 +68,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Whether a rule might stop the packet even though it has no verdict. Examples are redirects and iptables
-     * extensions.
+     * Whether a rule without a verdict might still stop the packet. For example, the rule may redirect the packet or
+     * call an iptables extension.
      */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
@@ -95,8 +95,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>It may be unknown whether the rule matches. Such a rule cannot prove the {@code wanted} outcome, so it is
-     * skipped if it gives that outcome. If it gives another outcome, the result is UNSURE.
+     * <p>If it is unknown whether the rule matches, this method assumes the worst. For example, when proving that a
+     * packet is accepted, it skips an uncertain "accept" rule, and returns UNSURE for an uncertain "drop" rule.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

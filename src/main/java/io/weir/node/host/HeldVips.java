@@ -22,11 +22,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the VIPs that VRRP has assigned to this host, even without a running node. It reads the interfaces' addresses,
- * because the roles that keepalived last reported may be stale.
+ * Finds the VIPs that keepalived has assigned to this host. Works even if Weir is not running. Reads the addresses from
+ * the interfaces, because keepalived's last report may be stale.
  *
- * <p>The result is empty if keepalived has never run or has shut down cleanly. If keepalived reported a role and then
- * died, the VIPs on the interfaces are still returned.
+ * <p>The result includes VIPs that a crashed keepalived has left behind. It is empty if keepalived has never run or has
+ * shut down cleanly.
  */
 public final class HeldVips {
 
@@ -61,8 +61,8 @@ public final class HeldVips {
      * Describes the VIPs that this host holds.
      *
      * @param roles this host's last reported role in each VRRP instance
-     * @param listeners the listeners' addresses, or none if the BPF maps are unreadable. {@code Optional.empty()}
-     *     stands for the wildcard address
+     * @param listeners the listeners' addresses, with {@code Optional.empty()} for a wildcard listener. The set has no
+     *     elements if the BPF maps are unreadable
      * @param addresses maps this host's addresses to their interfaces
      */
     static List<String> of(

@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * Merges the per-VIP copies of a proxy (see {@link #resolved}) if the proxy translates between IPv4 and IPv6. Its
-     * VIPs must be checked together, because one VIP can be the NAT source address for the clients of another.
+     * {@link #resolved} splits a proxy into one copy per VIP. This method undoes that for proxies with IPv4/IPv6
+     * translation. Their VIPs must be checked together, because an IPv4 VIP can be the NAT source for IPv6 clients.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

@@ -122,7 +122,7 @@ public final class HostObstacles {
         return new HostObstacles(desired).obstaclesAndRisks(handlesReplies(desired));
     }
 
-    /** Finds firewall and ARP settings that block traffic. Unassigned addresses are not reported. */
+    /** Finds firewall and ARP settings that block traffic. Does not check NAT or tunnel source addresses. */
     public static List<Finding> ofFirewall(Desired desired) {
         return new HostObstacles(desired).ofFirewall(handlesReplies(desired));
     }
@@ -136,7 +136,7 @@ public final class HostObstacles {
 
     /**
      * Returns the host warnings for {@code weir setup --from}. Assumes that the source NAT addresses fail over with the
-     * VIPs, as keepalived's new configuration will ensure.
+     * VIPs, because setup will configure keepalived to move them.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();

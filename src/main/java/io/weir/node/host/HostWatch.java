@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check for new targets, so that the data path can be attached to their interfaces. The delay is
-     * harmless: meanwhile, the TC egress program translates their replies.
+     * The polling interval for new targets. A new target may require attaching the data path to another interface. This
+     * is not urgent, because the TC egress program translates the target's replies until then.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 

@@ -139,8 +139,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Returns advice if the firewall drops a target's replies. TCP replies are tested with the conntrack state
-     * "invalid", because conntrack never sees the requests.
+     * Returns advice if the firewall rules would drop a target's replies. Conntrack never sees the client's packets, so
+     * it classifies TCP replies as "invalid".
      */
     private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
         Family family = target.address().family();
@@ -188,8 +188,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
 
     private String firewalldRemedy(FirewallPacket packet, String ports) {
         if (packet.to().isPresent()) {
-            // Advise letting the data path handle the replies before the firewall sees them. Opening a port would not
-            // help: conntrack marks them as invalid, so firewalld drops them before any zone rule.
+            // Opening a port would not help: conntrack marks the replies as invalid, and firewalld drops them before
+            // any zone rule. With :reply-interfaces, the data path handles the replies ahead of the firewall.
             return "add " + packet.from() + " to :reply-interfaces";
         }
         String options = Stream.of(ports.split(","))
@@ -210,7 +210,7 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
         if (vip.family() != Family.V4
                 || holders.isEmpty()
                 || holders.contains(name)
-                // the VIP is on a macvlan or similar
+                // The VIP is on an interface stacked on this one, such as a macvlan.
                 || kernel.stacked().apply(name).stream().anyMatch(holders::contains)
                 || !interfacesWith(held -> held.network().contains(vip)).contains(name)) {
             return Optional.empty();

@@ -68,8 +68,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file if no data path is attached. Call this before attaching, so that {@code weir-ready}
-     * does not succeed too early. Installing the Debian package leaves a stale file, by starting Weir without proxies.
+     * Removes a stale ready file if no data path is attached. Call this before attaching, or {@code weir-ready} could
+     * succeed too early. A run without proxies leaves such a file, as happens when the Debian package is installed.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds problems with a proxy's source NAT or tunnel source addresses on this host: unusable or missing addresses.
+ * Checks that this host has usable source addresses for a proxy's NAT and tunnels.
  *
  * @param paths the interface that leads to each target
  */
@@ -34,7 +34,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** If a proxy listens on more ports than this, its VIP has too few free ports to be a source NAT address. */
+    /** The most listener ports that a VIP can have and still leave enough ports for source NAT. */
     private static final int MAX_PORTS = 32_768;
 
     Stream<Finding> problems(Predicate<String> handlesReplies) {
@@ -165,8 +165,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if the address's {@code :source-networks} prefix overlaps a local subnet. Targets in that subnet would
-     * treat the address as on-link, and would not reply through the router.
+     * Warns if the address lies in a {@code :source-networks} prefix that overlaps a local subnet. Targets in that
+     * subnet would try to reply directly instead of through the router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()

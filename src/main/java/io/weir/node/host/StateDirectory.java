@@ -8,7 +8,7 @@ public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Returns a state file's path. A custom BPF pin path is hashed into the name, so nodes can share a host. */
+    /** Returns a state file's path. Appends a hash of any non-default pin path, to keep a host's nodes apart. */
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
         boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());

@@ -26,7 +26,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** While the status is unchanged, this many polling intervals pass between two watchdog messages. */
+    /** A watchdog message is sent once in this many polls, and whenever the status changes. */
     private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> blockingSender;

@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The VRRP master and backup must write the same file, so ignore /32 and /128 addresses such as the master's
-        // VIPs.
+        // Ignore /32 and /128 addresses, such as VIPs. Only the VRRP master has the VIPs, but the file must have the
+        // same content on the master and the backup.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -24,7 +24,7 @@ public final class WarmUp {
     /** Call this before creating a logger, or SLF4J may warn that it is not ready. */
     public void await() {
         if (thread.isAlive()) {
-            LoggerFactory.getILoggerFactory(); // the thread that has time first initializes logging
+            LoggerFactory.getILoggerFactory(); // initialize logging here while the warm-up thread is busy
         }
         Interrupts.await(thread::join);
     }

@@ -24,7 +24,7 @@ record Commands(Engine engine, Runnable store) {
         return done;
     }
 
-    /** Returns when the change has reached the data path. Waits once for the space of recently replaced tables. */
+    /** Blocks until the data path has the change. Retries once if old lookup tables must be freed first. */
     Snapshot execute(Event.Command command) {
         try {
             try {

@@ -26,18 +26,18 @@ import java.util.Queue;
 final class SortedCursors implements AutoCloseable {
 
     /**
-     * The number of cursors in a batch. A batch should fit in a CPU core's cache. It should also exceed 128 KiB,
-     * because free() then returns the memory to the kernel.
+     * The number of cursors in a batch. A batch should fit in a CPU core's cache. It should also exceed malloc's mmap
+     * threshold (128 KiB), so that freed batches go back to the kernel.
      *
      * <p>Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index into the low bits of a
      * long.
      */
     private static final int RUN = 4096;
 
-    /** The size of a stored cursor: two words for each address, and one for the families, ports and protocol. */
+    /** The longs per stored cursor: 2 for the client's address, 2 for the VIP, and 1 for all other fields. */
     private static final int WORDS = 5;
 
-    /** Memory is compacted when the ratio of stored cursors to unread cursors reaches this value. */
+    /** Memory is compacted when fewer than 1 in 32 stored cursors are still unread. */
     private static final int SHRINK_FACTOR = 32;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();

@@ -212,8 +212,7 @@ public final class TrackedConnections implements Connections {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip a flow that the scan returned twice. compareTo() is used because equals() is slow if the JVM
-                // runs without its C2 compiler.
+                // Skip flows that the scan returned twice. Avoid equals(), which is slow without the C2 JIT compiler.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -224,8 +223,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // Scanning only the flow keys is faster, but cannot skip timed-out flows. Those could fill a small buffer
-            // and force another scan, so require a large buffer.
+            // A keys-only scan is faster, but it also collects timed-out flows. Use it only with a large buffer. A
+            // small buffer could fill up with timed-out flows, which would force a second scan.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

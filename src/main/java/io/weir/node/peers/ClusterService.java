@@ -165,7 +165,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Starts comparing this node's flows with the peers' copies. The future does not wait for the result. */
+    /** Compares this node's flows with the peers' copies. The future completes as soon as the comparison starts. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -189,7 +189,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.ask(membership, settings.bindAddress());
     }
 
-    /** Sets the condition under which this node tells peers that it cannot take a VIP. The condition must not block. */
+    /** Sets a non-blocking callback. While it returns true, this node tells peers that it cannot take a VIP. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
     }
@@ -284,7 +284,7 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Check the connections again at the end, because the last query for orphans starts a new comparison.
+        // Check for missing connections twice, because the step in between may start a new comparison with the peers.
         return missingConnections().or(orphans::obstacle).or(this::missingConnections);
     }
 
@@ -304,7 +304,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.awaitOrphans();
         } else {
-            // A peer may have just taken over connections that have not arrived here yet.
+            // Resync with the peers. One may have just taken over connections without replicating them yet.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->
@@ -337,8 +337,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own range of source NAT ports, in node id order. After a failover, new connections then
-     * cannot collide with unreplicated ones. For the same reason, the ranges do not change when a node leaves.
+     * Divides the source NAT ports among the nodes, in node id order. After a failover, the failed node may leave
+     * unreplicated connections behind. Its ports are not redistributed, so new connections cannot collide with them.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a starting node wait for its peers' state and connections before it takes a VIP. The wait ends after {@link
- * #STALL_TIMEOUT} without progress, but a node that is excluded from the cluster keeps waiting. Peers that join later
- * cause no new wait.
+ * Makes a starting node wait for its peers' state and connections before it takes a VIP. The node waits only once, even
+ * if more peers join later.
  *
- * <p>Peers with an older Weir version report no progress, so the timeout may expire during their transfer.
+ * <p>The node gives up after {@link #STALL_TIMEOUT} without progress, unless it is excluded from the cluster. Older
+ * Weir versions report no progress, so a transfer from such a peer may time out.
  */
 public final class InitialSync {
 
@@ -22,8 +22,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The timeout while the peers hold connections of an absent node. The peers take those connections over in two
-     * steps, and may wait before each step.
+     * A longer timeout that gives the peers time to take over an absent node's connections. The takeover has two steps,
+     * and each may be delayed by {@link Replication#ABSENCE}.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);
@@ -60,7 +60,7 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Extends the timeout, so that the peers have time to take over the connections of an absent node. */
+    /** Extends the timeout of the initial sync, because peers must first take over an absent node's connections. */
     void awaitOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

@@ -29,17 +29,17 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update without changes. It is used to embed the current access lists in the cluster's configuration. */
+    /** An empty update. Applying it just saves the current access lists in the cluster's configuration. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Reads the files of the allow and deny lists, and compares them with the lists in use. A file is stale, and is
-     * ignored, if another node loaded the list after the file's last change.
+     * Rereads the allow and deny list files, and finds the lists that have changed. Skips a file if another node has
+     * loaded a newer version of its list.
      *
-     * @param text the cluster's running configuration, which records which node loaded each list, and when
+     * @param text the cluster's running configuration; it records when and by which node each list was loaded
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file is unreadable or invalid, unless it is stale
+     * @throws ConfigException if a file is unreadable or invalid. Skipped files cause no error
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");

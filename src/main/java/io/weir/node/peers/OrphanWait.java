@@ -23,7 +23,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query returns a message if a peer holds replicas whose owner node is down; may take seconds */
+    /** @param query returns a reason to wait while any peer still holds a dead node's flows. It may take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

@@ -43,8 +43,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Asks the engine to add the targets of these replicated flows to the BPF target map.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. If this node has not yet discovered such a proxy's target,
-     * adding it would get its flows reset after a failover. Without the entry, the flows only stall until discovery.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. After a failover, they would mistake an undiscovered target
+     * for a removed one, and reset its flows. A skipped target's flows only stall until it is discovered.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -78,8 +78,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Asks the engine to restore removed targets that still have replicated flows. A peer's flow can arrive just after
-     * the engine has decided that its target is unused.
+     * Repairs a race: the engine frees an unused target just before a peer replicates a flow to that target. This
+     * method asks the engine to restore such targets.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds and validates configuration revisions, and applies them to the engine. A revision's text embeds the allow and
- * deny lists, which are carried over unchanged unless a request replaces them. Not thread-safe.
+ * Builds and validates configuration revisions, and applies them to the engine. Each revision embeds its allow and deny
+ * lists. A new revision inherits these lists, unless the request supplies new ones. Not thread-safe.
  */
 final class RevisionRunner implements Runner {
 
@@ -57,7 +57,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that need not resolve. A rollback adds its host names, because it must work while DNS is down. */
+    /** DNS failures are tolerated for these host names. This lets a configuration rollback work while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -139,8 +139,8 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Embeds copies of the allow and deny lists in a configuration text. If the text lacks a list, the list is copied
-     * from the newest revision. If that lacks it too, the list's file is read.
+     * Embeds the allow and deny lists in a configuration text. Looks for each list in this order: in the text itself,
+     * in the newest revision, and in the list's file.
      *
      * @throws ConfigException with all errors in the text
      */
@@ -154,7 +154,7 @@ final class RevisionRunner implements Runner {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if an access list is corrupt. The parser may not notice, because it skips lists with a known checksum. */
+    /** Throws if an access list is corrupt. The parser can miss this, as it reuses lists that are already loaded. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

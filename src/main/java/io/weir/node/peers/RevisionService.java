@@ -256,7 +256,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
             Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
-            runStep(() -> {}); // an empty step publishes the new revision to the caller
+            runStep(() -> {}); // refresh the cached view, so that the caller sees the new revision
             return done;
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);

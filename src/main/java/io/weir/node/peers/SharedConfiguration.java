@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Sets up the sharing of configuration revisions, and the {@link Comparison} with the peers' configurations. */
+/** Shares configuration revisions with the peers, and compares their configurations with this node's. */
 public final class SharedConfiguration {
 
     /** The path at which {@code weir setup} writes the keyring on a node that joins the cluster. */

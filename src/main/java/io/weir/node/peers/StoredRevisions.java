@@ -37,10 +37,9 @@ import org.slf4j.LoggerFactory;
  * A node's startup configuration when {@code :revisions true} is set. A revision is a stored, numbered version of the
  * configuration.
  *
- * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
+ * @param lists the configuration file's directory. Allow and deny lists may be read from there
  * @param revision the initial revision; empty if none is stored and the file has no proxies
- * @param optionalHosts the host names that need not resolve for the node to start. If the node starts by rolling back
- *     to an earlier revision, these are all host names of that revision
+ * @param optionalHosts the host names whose DNS lookup may fail at startup. In a rollback, all lookups may fail
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -106,8 +105,8 @@ public record StoredRevisions(
             }
             Revision plain = first(own, file);
             Desired desired = read(plain, own.settings(), lists, Map.of());
-            // Embed the allow and deny lists in the revision. Do not record which node read each list's file, because
-            // all nodes must build an identical revision.
+            // Embed the allow and deny lists in the revision. Omit this node's name from the lists, because all nodes
+            // must build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -124,8 +123,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the node's last active configuration revision is missing or damaged. If that revision is unknown,
-     * throws if any revision newer than the chosen one ({@code start}) is damaged.
+     * Keeps the node from starting with an outdated configuration. Throws if the last active revision is missing or
+     * damaged. If no revision is recorded as active, all revisions after {@code start} must be readable.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -68,8 +68,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Maps each proxy's number to its VIP, if another node holds that VIP. A VRRP master skips VIPs outside its
-     * subnets, because routers may send their traffic here on purpose.
+     * Returns the VIPs that other nodes hold, keyed by proxy number. If this node is master of any VRRP instance, VIPs
+     * outside its subnets are omitted, because routers may send that traffic here on purpose.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =

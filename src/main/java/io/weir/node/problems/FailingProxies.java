@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
  * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they use
  * a different source address. Not thread-safe.
  *
- * <p>UDP is not checked, because short UDP exchanges are never counted as successful. Failures come from the {@link
- * FailureLog}, because the data path's counters lack the protocol and start time.
+ * <p>This class ignores UDP, because Weir never counts a short UDP exchange as a success. It needs the protocol and
+ * start time of each failed connection, so it reads the {@link FailureLog} instead of the BPF failure counters.
  */
 public final class FailingProxies {
 
@@ -45,11 +45,12 @@ public final class FailingProxies {
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
     /**
-     * Failed connections older than this are ignored. For timeouts, the limit is longer by {@code :syn-timeout-sec}.
+     * How long a failed connection counts towards an alert. A connection that timed out counts for an additional {@code
+     * :syn-timeout-sec}.
      */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** The poll interval grows by this much per BPF counter, as reading is slow. 16,000 targets add 8 s. */
+    /** Reading BPF counters is slow, so each counter adds this much to the poll interval: 8 s for 16,000 targets. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;

@@ -23,13 +23,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds VIPs that should be assigned to this host but are not. An on-link VIP must be assigned, or the kernel does not
- * answer ARP requests for it. A routed VIP works without being assigned, and so does the data path itself.
+ * Finds VIPs that are missing from this host's interfaces. The data path does not need them there. But the kernel
+ * answers ARP only for assigned addresses, so an on-link VIP must be assigned. A routed VIP needs no ARP.
  *
  * <p>What is reported depends on the host's VRRP role:
  * <ul>
- * <li>Master, or no failover peer: a VIP that the host had earlier in this role is reported as lost, and the node
- *     becomes not ready. Any other VIP is reported as missing if it is on-link.
+ * <li>Master, or no failover peer: if a VIP disappears while the host has this role, it is reported as lost, and
+ *     the node is no longer ready. Other unassigned VIPs are reported as missing if they are on-link.
  * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
  * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
  * </ul>
@@ -49,17 +49,17 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * The interface that had a VIP, and the VRRP instances in which this host was then master.
+     * This host's state at the time when it held a VIP: the VIP's interface, and the host's VRRP master roles.
      *
-     * @param masters one string per instance: the time at which it became master, a space, and its name
+     * @param masters "TIME NAME" for each VRRP instance, where TIME is when this host became its master
      */
     private record Holding(String interfaceName, Set<String> masters) {}
 
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
-     * @param unanswered selects the addresses for which no neighbour answers
-     * @param file stores this host's VIPs, so that a lost VIP is noticed after a restart
-     * @param isResumed whether an earlier process left the data path attached; if not, the file is stale and ignored
+     * @param unanswered a function that finds the addresses for which no host answers ARP or NDP
+     * @param file the file that stores this host's VIPs, so that a lost VIP is noticed after a restart
+     * @param isResumed whether this process took over a running data path; if not, the file is stale and ignored
      */
     public MissingVips(
             BooleanSupplier hasVrrpSocket,

@@ -39,7 +39,7 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The target pools. The key is a group's targets and effective weights, so identical groups share one pool. */
+    /** The pools to rebalance. Groups with the same targets and effective weights share one pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */
@@ -165,8 +165,8 @@ final class ProxyGroups {
     }
 
     /**
-     * Returns a flow's target group. Like the data path, tries the SNI route, then the longest source prefix, then the
-     * default. Flows taken over from a peer skip the first step, because their SNI route is unknown.
+     * Returns a flow's target group. The lookup order is the same as in the data path: SNI route, longest source
+     * prefix, default group. The SNI route is unknown if the flow was taken over from a peer.
      */
     private Map<Integer, Member> groupOf(Flow flow) {
         if (flow.sniRoute().isPresent()) {

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * The timeout for restoring a proxy's normal weights. If the BPF map is full, restoring must wait 2 s until unused
-     * lookup tables are freed.
+     * The timeout for restoring a proxy's normal weights. It allows for a full BPF map, which has room again only when
+     * unused lookup tables are freed after 2 s.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -37,14 +37,14 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Retry only until the engine accepts the normal weights. From then on, the engine retries failed map writes.
+        // Repeat the request until the engine accepts it. If a map write fails later, the engine retries it.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }
         return error;
     }
 
-    /** Waits until the engine's state changes, which may free a lookup table. Returns false after the deadline. */
+    /** Waits for the next engine update, which may make room for a Maglev table. Returns false on timeout. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

@@ -90,9 +90,9 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // New weights need a new lookup table, so update them only when the set of underloaded targets changes. Until
-        // then the old weights stay correct, because each target gains connections in proportion to its weight. With
-        // least connections, the weights do not depend on the connection counts.
+        // Changing the weights rebuilds the lookup table, so do it only when the set of underloaded targets changes.
+        // The weights stay valid until then. They are either constant (with least connections) or proportional to each
+        // target's shortfall of connections, and all shortfalls shrink by the same factor.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

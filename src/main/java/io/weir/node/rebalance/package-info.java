@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Implements {@code weir rebalance}: counts a proxy's connections, resets the surplus, and makes the engine steer the
- * reconnecting clients. {@link io.weir.policy.Imbalance} has the arithmetic.
+ * Implements {@code weir rebalance}. It resets connections of overloaded targets, and sends the reconnecting clients to
+ * underloaded targets. {@link io.weir.policy.Imbalance} calculates how many connections to move.
  */
 package io.weir.node.rebalance;

@@ -43,7 +43,7 @@ public final class ManagementServers implements AutoCloseable {
     }
 
     /**
-     * Reads the new files and opens the new ports. The admin API's port cannot change.
+     * Prepares a reload: reads the key and TLS files, and opens the metrics port. The admin port cannot change.
      *
      * @throws IllegalStateException if a file or port cannot be used; the old settings then stay in force
      */

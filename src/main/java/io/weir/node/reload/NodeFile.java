@@ -56,7 +56,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies finds the saved copies of the allow and deny lists, given the node's bpffs pin path */
+    /** @param copies a function that takes the node's BPF pin path, and returns its saved allow and deny lists */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -69,8 +69,8 @@ public final class NodeRecord {
     }
 
     /**
-     * Locates the node that runs this configuration file. If none does, reads the location from the file, ignoring
-     * errors.
+     * Returns the pin path and admin API of the node that runs this configuration file. If no such node is running,
+     * takes both settings from the file itself, even if the file has errors.
      */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);

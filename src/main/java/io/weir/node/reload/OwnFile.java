@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A reload that is refused this quickly has probably collided with another reload, and is retried. */
+    /** A reload is retried if it fails within this time, because a concurrent reload is the likely cause. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -76,8 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's proxies or cluster-wide settings were edited. They count as edited if they differ from all of
-     * these: the previous file ({@code known}), the running configuration ({@code served}) and the defaults.
+     * Whether the file's proxies or cluster-wide settings were edited. Returns false if they match the previous file
+     * ({@code known}), the running configuration ({@code served}) or the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
@@ -88,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // The first, empty update stores the current access lists, so that a rollback can restore them. A
-                // revision from an older Weir version does not contain them yet.
+                // Revisions from older Weir versions lack the access lists, which a rollback needs. So first make an
+                // empty update, which saves the current lists in a revision.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

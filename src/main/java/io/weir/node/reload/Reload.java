@@ -230,8 +230,8 @@ public final class Reload {
     }
 
     /**
-     * Tracks API changes that are missing from the configuration file. A reload or restart would undo them. Inactive
-     * with {@code :revisions}, which saves every change.
+     * Tracks changes that were made through the API but not saved to the configuration file. A reload or restart would
+     * undo them. If {@code :revisions} is on, every change is saved, so nothing is tracked.
      */
     public final class UnsavedChanges {
 
@@ -240,7 +240,7 @@ public final class Reload {
         private List<Change> changes = List.of();
         private boolean isReloading;
 
-        /** Remembers the configuration that was applied from the file. Later differences count as unsaved changes. */
+        /** Stores the configuration that was loaded from the file, as the baseline for detecting unsaved changes. */
         public synchronized void read(Desired desired) {
             file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
             compared = Optional.empty();

@@ -21,7 +21,7 @@ public final class ReloadRecord {
     private final Path file;
     private long number;
 
-    /** The content of the file. {@code result} is empty while the reload runs. */
+    /** The stored status of the latest reload. {@code result} is empty while the reload runs. */
     public record Entry(long number, Optional<Result> result, List<String> lines) {
 
         public List<Change> changes() {

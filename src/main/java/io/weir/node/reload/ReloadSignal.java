@@ -44,8 +44,7 @@ public final class ReloadSignal {
                     + " ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Remember the latest reload number, and wait for a higher one. A reload in progress may have read the old
-        // file.
+        // Wait for a new reload to finish. A reload that is already running may have read the old configuration.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(pid);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

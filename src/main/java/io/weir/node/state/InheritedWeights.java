@@ -37,11 +37,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Guesses the targets' state from the pinned Maglev tables, after an upgrade from a version without a state file.
+ * Guesses each target's state after an upgrade from a Weir version that wrote no state file.
  *
- * <p>Targets in a table count as healthy. Every other target gets one health check, and counts as unhealthy if it
- * fails. If it passes, Weir assumes that it was drained, although a health override or open circuit breaker is also
- * possible.
+ * <p>A target in the pinned Maglev tables is assumed healthy. A missing target was probably unhealthy or drained, so
+ * one health check decides: failure means unhealthy, and success means drained. This guess can mistake a health
+ * override or an open circuit breaker for a drain.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,8 +82,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Returns a health check for each target that is missing from the Maglev tables for no known reason. As a side
-     * effect, marks the targets that are in the tables as healthy.
+     * Marks the targets in the Maglev tables as healthy, and returns health checks for the targets that have no slots.
+     * Skips the check if a stored drain, health override or circuit breaker state explains the missing slots.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()

@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether a state file with the given header may be restored. True if the host has rebooted, if this process
-         * took over a pinned data path, or if the header names the current configuration file. After {@code weir
-         * detach} without a reboot, only that file's path identifies the instance.
+         * Whether the state file with this header belongs to this Weir instance. That is assumed after a reboot, or if
+         * this process took over a pinned data path. Otherwise, as after {@code weir detach}, the header must contain
+         * the path of the current configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

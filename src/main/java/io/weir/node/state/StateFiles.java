@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state files that must be removed so that they do not override a new configuration. They need not exist. The
- * node-id file is not included, because without it the peers would report a dead node.
+ * The paths of the state files to remove when a configuration is replaced, as they would override it. Some may not
+ * exist. The node-id file must stay, or the peers would report the old id as a dead node.
  *
  * @param revisions the configuration revision files, in removal order. Files that refer to a revision come first,
  *     because a dangling reference prevents the node from starting

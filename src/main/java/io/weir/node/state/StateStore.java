@@ -37,7 +37,7 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** After an operator's command takes effect, it waits at most this long for the state files to be written. */
+    /** How long an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     /** The pause after a write, as a multiple of the write's duration. Writes are slow with many targets. */
@@ -161,12 +161,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        if (state != observedState) { // observations() visits every target, so call it only after a change
+        if (state != observedState) { // rebuild only after a change, because this visits every target
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write the observations after the decisions. Older Weir versions kept drains in the observations file, so with
-        // the opposite order a crash could lose the drains.
+        // Write this file last. Older Weir versions stored drains in it, and this write erases them. The drains must
+        // reach the decisions file first, or a crash could lose them.
         observations.write(observed);
     }
 

@@ -19,16 +19,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The state that a node saves so that it survives a restart. Times are milliseconds of the engine's clock.
+ * The state that a node saves for its next start. Times are milliseconds of the engine's clock.
  *
  * @param health the results of this node's own checks
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers whose connections count during a drain. A drain completes only when neither this node nor
- *     these peers have connections to the target
- * @param inherited the targets whose drain is only a guess, because the previous Weir version saved no state (see
- *     {@link InheritedWeights}). These drains are not sent to peers
+ * @param draining the peers that take part in drains. A drain waits for their connections as well as this node's
+ * @param inherited the targets that are assumed to be drained, after an upgrade from a version without a state file
+ *     (see {@link InheritedWeights}). These drains are not sent to peers
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,

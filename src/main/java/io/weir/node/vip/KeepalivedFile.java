@@ -97,7 +97,7 @@ public final class KeepalivedFile {
         return found;
     }
 
-    /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
+    /** Returns the VRRP instances that need gratuitous ARP but do not enable {@code garp_master_refresh}. */
     public List<String> withoutRefresh() {
         String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()

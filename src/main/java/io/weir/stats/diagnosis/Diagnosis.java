@@ -101,8 +101,8 @@ public record Diagnosis(
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
         int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
-        // Assume that the client's packets arrive on the interface with the route to the client. The interface matters
-        // because it selects listeners without a VIP.
+        // A listener without a VIP matches packets by their ingress interface. Assume that the client's packets arrive
+        // on the interface that has the route to the client.
         List<HookStatus> hooks = snapshot.hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .sorted(Comparator.comparing((HookStatus hook) -> hook.index() != routeInterface)

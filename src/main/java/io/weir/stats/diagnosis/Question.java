@@ -6,7 +6,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import java.util.Optional;
 
-/** A connection that an operator asks about. An empty {@code clientPort} means any port. */
+/** The connection that {@code weir explain} should analyze. An empty {@code clientPort} means any port. */
 public record Question(
         Protocol protocol, IpAddress client, Optional<Integer> clientPort, Flow.Peer vip, Optional<String> serverName) {
 

@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void at_most_16384_removed_metrics_keep_their_last_value() {
+    void a_removed_counter_is_forgotten_after_more_than_16384_others_are_removed() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

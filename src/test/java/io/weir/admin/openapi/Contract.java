@@ -24,7 +24,7 @@ final class Contract {
         this.document = document;
     }
 
-    /** @param template a path with parameter names in braces */
+    /** Looks up an OpenAPI operation by its HTTP method and path template. */
     JsonNode operation(String method, String template) {
         return document.path("paths").path(template).path(method.toLowerCase(Locale.ROOT));
     }

@@ -43,7 +43,7 @@ class ContractTest {
         rig.close();
     }
 
-    /** A request and its expected status. The calls together cover every route. */
+    /** A request and its expected HTTP status. {@link #CALLS} has at least one request for every API route. */
     record Call(String method, String template, String path, String body, int status) {}
 
     private static final List<Call> CALLS = calls();

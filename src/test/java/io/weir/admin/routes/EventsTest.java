@@ -129,8 +129,8 @@ class EventsTest {
     }
 
     /**
-     * The test waits for two weight events, but expects two health events in the list. Each force() call causes both
-     * kinds, and the list omits weight events.
+     * Each force() call causes a health event and a weight event. The list of recent events contains only the health
+     * events. The test reads the weight events just to wait for both changes.
      */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {

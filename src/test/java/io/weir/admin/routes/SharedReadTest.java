@@ -21,7 +21,7 @@ class SharedReadTest {
             new SharedRead<>(readings::incrementAndGet, Duration.ofNanos(100), now::get);
 
     @Test
-    void a_value_is_read_once_and_cached_until_its_maximum_age() {
+    void a_value_is_cached_until_it_expires() {
         assertThat(shared.get()).isEqualTo(1);
         now.addAndGet(99);
         assertThat(shared.get()).isEqualTo(1);

@@ -51,8 +51,8 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask that selects a connection's fields. Reverse the list, so that connections with a
-        // NAT source and traffic totals come first. The test then detects if those values leak into later connections.
+        // Each number is a bit mask that says which optional fields a connection has. Start with all fields set, so
+        // that the test notices if a NAT source or a traffic total leaks into a later connection.
         List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),

@@ -87,7 +87,7 @@ class TargetsTest {
     }
 
     @Test
-    void the_pools_endpoint_lists_all_pools_but_omits_closed_circuit_breakers() {
+    void the_pools_summary_shows_every_pool_and_only_the_tripped_circuit_breakers() {
         assertThat(Rig.json(rig.get("/api/v1/pools")).path("circuits")).isEmpty();
         rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());
 

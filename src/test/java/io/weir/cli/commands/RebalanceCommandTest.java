@@ -78,7 +78,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(run("rebalance", "web", "--rate", "0")).isEqualTo(ExitCode.USAGE);
     }
 
-    /** The test blocks the rebalance after 2 connection resets. It then sends SIGTERM to simulate Ctrl-C. */
+    /** The test pauses the rebalance after 2 connection resets, and then interrupts the command with SIGTERM. */
     @Test
     @Tag("slow")
     void an_interrupted_rebalance_prints_the_number_of_resets() throws IOException {

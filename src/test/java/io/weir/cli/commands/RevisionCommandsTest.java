@@ -81,7 +81,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
      * outdated file. {@code --restore} must skip that check.
      */
     @Test
-    void restoring_a_backup_sends_no_parent_revision() throws IOException {
+    void restoring_a_backup_skips_the_check_for_an_outdated_file() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -175,7 +175,8 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void the_if_needed_option_tolerates_only_changes_that_are_already_in_effect(String command, int exitCode) {
+    void the_if_needed_option_suppresses_an_error_only_if_the_change_is_already_in_effect(
+            String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
@@ -186,7 +187,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_if_needed_option_applies_a_change_that_is_not_yet_in_effect() {
+    void a_command_with_the_if_needed_flag_still_applies_a_real_change() {
         rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

@@ -127,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_cancelled_or_dry_run_cluster_join_warns_that_the_token_is_used_up() {
+    void setup_warns_that_the_join_token_is_used_up_after_a_dry_run_or_a_cancellation() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -142,7 +142,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void a_join_prints_backend_setup_advice_only_if_the_cluster_uses_dsr(String options, boolean isMentioned) {
+    void joining_a_cluster_suggests_the_backend_command_only_in_dsr_mode(String options, boolean isMentioned) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));

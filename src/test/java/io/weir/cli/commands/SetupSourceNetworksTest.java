@@ -33,7 +33,7 @@ class SetupSourceNetworksTest extends SetupFixture {
 
     /** Also checks that setup does not add the source address to any interface. */
     @Test
-    void a_source_address_with_a_prefix_length_is_announced_by_BGP() {
+    void setup_configures_bgp_to_announce_a_source_address_given_in_cidr_notation() {
         assertThat(setup(NODE + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))
                 .isZero();
 
@@ -84,7 +84,7 @@ class SetupSourceNetworksTest extends SetupFixture {
             --bgp 10.0.0.254 --source-address 203.0.113.81/28    | contains 203.0.113.80
             --bgp 10.0.0.254 --source-address 2001:db8:9::1/64   | has the address family of
             """)
-    void an_unusable_nat_source_prefix_is_refused(String options, String error) {
+    void setup_refuses_an_invalid_prefix_in_the_source_address_option(String options, String error) {
         assertThat(setup(NODE + "-t 10.0.0.1 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

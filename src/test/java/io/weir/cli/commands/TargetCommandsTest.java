@@ -42,7 +42,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void waiting_for_a_drain_succeeds_if_the_drain_was_started_earlier() throws Exception {
+    void the_drain_command_can_wait_for_a_drain_that_is_already_running() throws Exception {
         rig.active.set(2);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);

@@ -154,8 +154,8 @@ class TypedFilesTest {
     /**
      * Returns the problems with the files that a configuration refers to.
      *
-     * <p>For speed, equal configurations share one {@link Desired} instance, because the check loads the BPF programs
-     * again for each new instance.
+     * <p>The check loads the BPF programs once per {@link Desired} instance, which is slow. So this method reuses one
+     * instance for equal configurations.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(

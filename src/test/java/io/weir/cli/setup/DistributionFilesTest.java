@@ -51,7 +51,7 @@ class DistributionFilesTest {
     }
 
     @Test
-    void commented_out_interfaces_in_keepalived_conf_get_no_networkd_drop_in() {
+    void setup_ignores_comments_in_keepalived_conf_when_it_creates_networkd_drop_ins() {
         NetworkdDropIns dropIns = new NetworkdDropIns(root.resolve("etc"));
         dropIns.keepAddressesOf("""
                 vrrp_instance clients {
@@ -78,7 +78,7 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** This test also checks that the undo plan restarts BIRD if setup had replaced /etc/bird.conf. */
+    /** The setup in this test also replaced bird.conf, so undoing it must restart BIRD. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
         // Simulate an earlier setup that replaced bird.conf and created two networkd files.

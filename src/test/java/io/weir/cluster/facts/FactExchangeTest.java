@@ -46,7 +46,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_sends_target_state_to_a_peer_only_if_the_peer_has_a_different_state_checksum() {
+    void target_state_is_sent_to_a_peer_only_if_the_checksums_differ() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         FactFrame.Digest nothing = new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of());
         exchange.received(PEER, FactWriter.digest(nothing), at(1));

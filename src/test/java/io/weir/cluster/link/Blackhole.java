@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A TCP proxy between two nodes, which a test can switch to silently dropping all data. */
+/** A TCP proxy between two nodes. A test can make the proxy drop all data silently. */
 final class Blackhole implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());

@@ -47,7 +47,7 @@ class EphemeralKeyTest {
     }
 
     @Test
-    void two_different_generated_keys_derive_the_same_shared_secret() throws Exception {
+    void both_sides_of_a_key_exchange_derive_the_same_secret() throws Exception {
         SecureRandom random = new SecureRandom();
         EphemeralKey one = EphemeralKey.generate(random);
         EphemeralKey other = EphemeralKey.generate(random);

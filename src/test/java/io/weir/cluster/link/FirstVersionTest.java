@@ -86,7 +86,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_identity_message_ends_with_a_second_byte_of_capability_flags() throws IOException {
+    void newer_capability_flags_are_appended_to_the_identity_message() throws IOException {
         Identity first = identity("caller", 3);
         Identity.Standing standing = new Identity.Standing(false, List.of(7), List.of());
         Identity present =
@@ -107,7 +107,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void an_identity_message_with_newer_fields_stays_compatible_with_protocol_version_1() throws IOException {
+    void new_fields_in_the_identity_message_do_not_break_protocol_version_1() throws IOException {
         Identity first = identity("n".repeat(64), 3);
         Identity.Standing standing = new Identity.Standing(
                 true,

@@ -18,7 +18,7 @@ class InvitationsTest {
     }
 
     @Test
-    void joining_fails_as_interrupted_if_the_peer_disconnects_during_the_handshake() throws Exception {
+    void the_join_error_reports_an_interruption_if_the_peer_disconnects_during_the_handshake() throws Exception {
         assertThat(failureAfter(new byte[0])).hasMessageContaining("timed out or was interrupted");
     }
 

@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_new_revision_resolves_a_conflict_between_the_initial_access_lists_of_two_nodes() {
+    void two_nodes_that_start_with_different_access_lists_conflict_only_until_the_next_revision() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -81,11 +81,11 @@ class HistoryTest {
     }
 
     /**
-     * Both revisions have the same configuration text. The revision {@code plain} has no access lists, because it comes
-     * from an older Weir version that stores only the text.
+     * Older Weir versions do not store access lists in a revision. The revision {@code plain} simulates such a version.
+     * Apart from the list, it has the same text as {@code withList}.
      */
     @Test
-    void missing_access_lists_cause_no_conflict_between_initial_revisions() {
+    void two_initial_revisions_do_not_conflict_if_one_merely_lacks_the_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);

@@ -25,10 +25,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /**
-     * Returns the differences in behavior that the importer reported. Includes only importer messages that have an
-     * {@link Effect}.
-     */
+    /** Returns one difference for each {@link Effect} that the importer reported. */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects.stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

@@ -42,7 +42,7 @@ class ForwardingKeysTest {
         return ServiceOptions.of(file.desired().proxies().getFirst(), protocol, Settings.DEFAULT);
     }
 
-    /** Translation is needed if, for example, a VIP is IPv6 and all default targets are IPv4. */
+    /** For example, an IPv6 VIP needs IPv4/IPv6 translation if all its default targets are IPv4. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         :address '2001:db8::80'                  | V4 | ``

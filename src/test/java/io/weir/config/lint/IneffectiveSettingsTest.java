@@ -74,7 +74,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void per_target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
+    void health_checks_that_can_never_run_cause_one_warning_per_target_group() {
         String why =
                 "this check never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 

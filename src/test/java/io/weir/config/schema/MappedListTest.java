@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void mapped_lists_match_at_an_index_only_if_the_source_value_and_the_mapping_function_match() {
+    void two_items_are_the_same_only_if_they_come_from_the_same_value_and_mapping_function() {
         List<?> ports = written(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();

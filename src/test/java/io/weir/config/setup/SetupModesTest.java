@@ -62,7 +62,7 @@ class SetupModesTest extends FirstHostFixture {
     }
 
     @Test
-    void full_nat_failover_needs_a_source_address_if_the_VIP_and_backends_are_on_different_interfaces() {
+    void a_two_arm_failover_pair_needs_an_explicit_source_address_for_full_nat() {
         // The VIP is on eth0, and the backend is reached through eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");

@@ -142,8 +142,8 @@ class SetupTest extends FirstHostFixture {
 
     @Test
     void rerunning_setup_keeps_the_vip_in_the_startup_address_list() {
-        // The host already has the VIP 192.0.2.251. It must be added at startup only if an earlier setup listed it.
-        // That earlier list is the argument of addressesToAdd().
+        // The host already has the VIP 192.0.2.251, so a first setup does not list it. The second assertion simulates a
+        // rerun: the old list contains the VIP, so the new list must keep it.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
@@ -291,7 +291,7 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void a_link_local_gateway_is_placed_on_the_interface_of_the_backends() {
+    void keepalived_adds_a_link_local_gateway_address_to_the_backend_facing_interface() {
         Setup setup = Setup.of(
                 request("2001:db8::80", "80", "[2001:db8:1::1]:80", "2001:db8:1::252", "fe80::1"), new FirstHost());
         assertThat(setup.keepalived().orElseThrow()).contains("interface eth1", "fe80::1/64 dev eth1");

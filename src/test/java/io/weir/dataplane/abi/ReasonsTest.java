@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * The reason codes for packets that are dropped outside the BPF function {@code refuse()}, for example by a NIC.
-     * {@code bpf/abi/reason.h} marks these codes as DROPPED_ELSEWHERE, and {@code is_drop()} returns false for them.
+     * The reason codes that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE. These drops do not happen in the BPF
+     * function {@code refuse()}, but for example in a NIC. {@code is_drop()} returns false for these codes.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
@@ -51,7 +51,7 @@ class ReasonsTest {
      * so the compilation fails.
      */
     @Test
-    void the_bpf_function_is_drop_agrees_with_the_declared_verdict_of_each_reason_code() {
+    void the_bpf_code_treats_the_right_reason_codes_as_drops() {
         String checks = Stream.of(Reason.values())
                 .map(reason -> """
                         void wrong_%1$s(void) __attribute__((error("is_drop() in bpf/hook/step.h must return %2$d for REASON_%1$s")));

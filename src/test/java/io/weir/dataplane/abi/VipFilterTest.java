@@ -23,7 +23,7 @@ class VipFilterTest {
     }
 
     @Test
-    void adding_a_wildcard_listener_clears_the_vip_filter() {
+    void the_vip_filter_passes_all_addresses_once_a_wildcard_listener_is_added() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4)));
         assertThat(filter.isEmpty()).isFalse();
         filter.add(Optional.empty());

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the file in which Weir records its changes to the host, such as sysctls. Invalid entries must be ignored,
- * because {@code weir detach} runs as root when it reverts the recorded changes.
+ * Tests the file in which Weir records its changes to the host, such as sysctls. {@code weir detach} reads the file and
+ * reverts the changes. It runs as root, so it must never act on an invalid entry.
  */
 @KernelTest
 class HostRecordTest {

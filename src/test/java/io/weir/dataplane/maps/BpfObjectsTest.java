@@ -72,7 +72,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void two_copies_of_the_bpf_programs_can_both_restart_the_shared_flow_expiry_timer() {
+    void the_flow_expiry_timer_can_be_restarted_by_any_program_that_shares_its_map() {
         try (BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
                 objects.startExpiry();

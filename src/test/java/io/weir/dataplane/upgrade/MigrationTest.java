@@ -114,7 +114,7 @@ class MigrationTest {
     }
 
     @Test
-    void migration_does_not_copy_a_reused_flow_table() {
+    void an_upgrade_copies_no_flows_if_both_versions_share_the_flow_table() {
         try (BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();

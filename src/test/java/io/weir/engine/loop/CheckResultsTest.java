@@ -104,7 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** The proxy uses "reject", so that it does not fall back to unchecked targets while none is healthy. */
+    /** The test needs the option "reject". Without it, a proxy with no healthy target uses its unchecked targets. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
@@ -299,7 +299,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_circuit_breaker_ignores_errors_from_the_time_when_it_was_disabled() {
+    void a_circuit_breaker_ignores_errors_that_occurred_while_it_was_disabled() {
         withBreaker();
         int index = targets().getFirst().index();
         rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));

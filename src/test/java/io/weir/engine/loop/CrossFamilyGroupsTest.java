@@ -94,7 +94,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void weir_attaches_to_lo_if_a_proxy_has_a_loopback_target_and_ipv4_ipv6_translation() {
+    void weir_attaches_to_lo_if_a_cross_family_proxy_has_a_loopback_target() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

@@ -105,7 +105,7 @@ class DiscoveredTargetsTest {
     }
 
     @Test
-    void without_failback_traffic_stays_on_the_srv_backup_after_the_primary_recovers() {
+    void traffic_does_not_return_to_a_recovered_srv_primary_if_failback_is_off() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
         checked(Status.HEALTHY, 1, 2);
 

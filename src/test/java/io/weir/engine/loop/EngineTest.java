@@ -120,7 +120,7 @@ class EngineTest {
     }
 
     @Test
-    void a_reload_that_needs_the_space_of_recently_replaced_tables_succeeds_after_the_advised_delay() {
+    void a_reload_that_was_refused_for_lack_of_table_space_succeeds_after_the_retry_delay() {
         rig.links("eth0=2");
         for (int weight = 11; weight <= 13; weight++) {
             assertThat(rig.apply(manyProxies(weight))).isCompleted();
@@ -247,7 +247,7 @@ class EngineTest {
     }
 
     @Test
-    void queued_interface_updates_are_replaced_but_queued_dns_results_are_merged() {
+    void the_engine_applies_all_queued_dns_results_but_only_the_latest_interface_update() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.report(names("a.example", "192.0.2.1"));
         rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

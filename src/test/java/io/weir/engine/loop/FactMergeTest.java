@@ -83,7 +83,7 @@ class FactMergeTest {
                         NODE_NAMES));
     }
 
-    /** Maps a random subset of the keys to values that are made from random numbers. */
+    /** Returns a map with a random subset of the keys and random values. */
     private static <K, V> Map<K, V> some(Random random, List<K> keys, IntFunction<V> value) {
         Map<K, V> map = new HashMap<>();
         for (K key : keys) {

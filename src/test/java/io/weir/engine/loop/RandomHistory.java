@@ -305,10 +305,10 @@ final class RandomHistory {
     }
 
     /**
-     * Returns a listener key that ignores the protocol, by always setting it to TCP.
+     * Returns the listener's key with the protocol set to TCP, so that TCP and UDP listeners compare as equal.
      *
-     * <p>This avoids false errors while a proxy changes from TCP to UDP, because the old TCP listener may briefly use
-     * the new routes.
+     * <p>While a proxy changes from TCP to UDP, its old TCP listener may briefly use the new routes. The test must not
+     * treat this as an error.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -73,7 +73,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void adding_a_peers_target_to_the_local_configuration_does_not_change_the_target_index() {
+    void a_target_learned_from_a_peer_keeps_its_index_when_it_is_configured_locally() {
         storeReplica();
         apply(PEERS);
         storeReplica();

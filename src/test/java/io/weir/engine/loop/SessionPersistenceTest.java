@@ -23,8 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests session persistence. A hash of the client's address selects a slot in a lookup table of backend hosts. If two
- * lookup tables list the same hosts in the same order, they send each client to the same host.
+ * Tests session persistence by comparing lookup tables. A client's address is hashed to a table slot, which names a
+ * backend host. So two equal tables send every client to the same host.
  */
 class SessionPersistenceTest {
 
@@ -48,7 +48,7 @@ class SessionPersistenceTest {
 
     /** The source route of the proxy "ssh" has the same backend hosts as the proxy "http". Only the ports differ. */
     @Test
-    void with_session_persistence_a_source_route_and_a_proxy_pick_the_same_host_for_a_client() {
+    void session_persistence_picks_the_same_host_with_or_without_a_source_route() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");

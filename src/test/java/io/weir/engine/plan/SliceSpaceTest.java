@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void released_space_is_found_even_if_the_previous_search_went_past_it() {
+    void released_space_can_be_allocated_again() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 
@@ -29,7 +29,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void overlapping_or_adjacent_allocations_leave_no_gap() {
+    void no_free_space_is_found_between_overlapping_or_adjacent_allocations() {
         space.take(new Slice(0, 10));
         space.take(new Slice(20, 10));
         space.take(new Slice(5, 15));

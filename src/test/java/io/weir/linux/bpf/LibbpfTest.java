@@ -70,7 +70,7 @@ class LibbpfTest {
     }
 
     @Test
-    void the_entries_of_a_hash_map_can_be_written_and_read_and_deleted() {
+    void a_hash_map_supports_update_lookup_and_delete() {
         object.load();
         try (BpfMap shapes = object.map("shapes").loaded()) {
             MemorySegment value = arena.allocate(32, 8);

@@ -25,7 +25,7 @@ public final class XdpSocket implements AutoCloseable {
     private static final int MSG_DONTWAIT = 0x40;
     private static final int SOL_XDP = 283;
 
-    // Options of linux/if_xdp.h
+    // Constants from linux/if_xdp.h.
     private static final int XDP_MMAP_OFFSETS = 1;
     private static final int XDP_TX_RING = 3;
     private static final int XDP_UMEM_REG = 4;

@@ -41,9 +41,8 @@ class RateLimitedVethTest {
                 .contains("two@one");
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
-        // Expect 492 Mbit/s, which is 1,000 packets per second of 1,500 + 60,000 bytes each. The tbf qdisc can only
-        // limit bytes. To limit packets instead, Weir sets a per-packet overhead of 60,000 bytes, which dwarfs the real
-        // packet size.
+        // The tbf qdisc limits bytes, not packets. So Weir adds an overhead of 60,000 bytes per packet, which makes the
+        // real packet size negligible. 1,000 packets per second of 1,500 + 60,000 bytes each are 492 Mbit/s.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

@@ -42,7 +42,10 @@ class HookScheduleTest {
         return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
-    /** After the move, the master polls the cloud at growing intervals to verify that it still has the addresses. */
+    /**
+     * The "take" call moves the addresses. The later "status" calls verify, at growing intervals, that this node still
+     * has them.
+     */
     @Test
     void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {
         assertThat(runUntil(0)).containsExactly("status 0", "take 0");

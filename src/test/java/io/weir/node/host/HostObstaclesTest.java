@@ -59,7 +59,7 @@ class HostObstaclesTest {
     }
 
     @Test
-    void full_nat_replies_that_bypass_the_data_path_are_a_problem_even_if_there_is_no_firewall() throws Exception {
+    void full_nat_replies_that_bypass_the_data_path_are_reported_even_without_a_firewall() throws Exception {
         assertThat(obstacles(":full-nat"))
                 .anyMatch(text -> text.startsWith("the targets of web reply to its source addresses on eth1"));
     }

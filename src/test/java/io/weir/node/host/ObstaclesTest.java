@@ -133,7 +133,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void firewall_advice_explains_how_to_allow_cluster_traffic_and_vrrp_and_bfd() throws Exception {
+    void firewall_warnings_include_the_command_that_unblocks_cluster_vrrp_or_bfd_traffic() throws Exception {
         assertThat(adviceIfInputIsDroppedIn("firewalld"))
                 .containsExactly(
                         "firewalld drops connections from peers: firewall-cmd --permanent --add-port=7946/tcp && firewall-cmd --reload",

@@ -128,7 +128,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void nat_from_IPv6_to_IPv4_causes_a_warning_if_the_source_address_cannot_fail_over() {
+    void weir_warns_if_the_IPv4_nat_source_of_an_IPv6_VIP_cannot_fail_over() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()

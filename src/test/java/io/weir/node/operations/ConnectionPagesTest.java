@@ -157,7 +157,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void pages_of_connections_omit_flows_that_have_timed_out() {
+    void the_connection_list_omits_flows_that_have_timed_out() {
         // Mark 96 of 100 flows as timed out, so that some batches of 8 flows contain no live flow.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
@@ -187,7 +187,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void reading_every_page_twice_needs_only_two_flow_table_scans() {
+    void paging_through_connections_does_not_scan_the_flow_table_for_every_request() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

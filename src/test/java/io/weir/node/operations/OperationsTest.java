@@ -96,8 +96,8 @@ class OperationsTest {
     }
 
     @Test
-    void a_reload_waits_for_the_space_of_recently_replaced_tables() {
-        // The clock stands still, so no space is freed, until the caller sleeps.
+    void a_reload_that_runs_out_of_table_space_waits_until_old_tables_are_freed() {
+        // Weir frees old tables only after a delay. The test advances its fake clock once the reload starts to wait.
         Thread caller = Thread.currentThread();
         AtomicLong now = new AtomicLong();
         try (Engine frozen = new Engine(

@@ -151,7 +151,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void connection_totals_add_up_the_states_and_traffic_of_all_matching_connections() {
+    void the_totals_include_the_traffic_and_the_number_of_connections_in_each_state() {
         trackSome();
         assertThat(connections.totals(ALL))
                 .isEqualTo(new Connections.Totals(

@@ -28,7 +28,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_time_to_load_the_data_path_does_not_count_towards_the_timeout_for_a_stalled_sync() {
+    void the_sync_timeout_does_not_start_until_the_data_path_is_loaded() {
         InitialSync sync = started(false);
         now += InitialSync.STALL_TIMEOUT.toNanos();
         assertThat(sync.behind()).isPresent();
@@ -78,7 +78,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_wait_outlasts_both_steps_in_which_peers_take_over_the_connections_of_an_absent_node() {
+    void the_initial_sync_gives_peers_90_seconds_to_take_over_the_connections_of_an_absent_node() {
         InitialSync sync = new InitialSync(false, () -> now, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.behind()).isPresent();
         sync.awaitOrphans();

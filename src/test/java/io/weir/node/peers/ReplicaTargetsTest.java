@@ -65,7 +65,7 @@ class ReplicaTargetsTest {
         "TCP, web,   127.0.0.1, 80, ''",
         "TCP, web,   fe80::1%eth0, 80, ''"
     })
-    void only_targets_of_forwardable_replicated_flows_are_added_to_the_target_map(
+    void a_replicated_flow_adds_its_target_to_the_map_only_if_a_failover_would_use_that_target(
             Protocol protocol, String proxy, String address, int port, String expected) {
         Flow.Peer client = new Flow.Peer(Endpoint.of("198.51.100.1", 1).address(), 40_000);
         Flow.Peer vip = new Flow.Peer(Endpoint.of("192.0.2.1", 80).address(), 80);
@@ -82,7 +82,7 @@ class ReplicaTargetsTest {
     }
 
     @Test
-    void a_removed_target_gets_a_new_map_index_if_replicated_flows_use_it() {
+    void a_removed_target_is_restored_in_the_bpf_map_if_replicated_flows_still_use_it() {
         Snapshot before = snapshot(Map.of(1, USED, 2, Endpoint.of("10.0.0.9", 80)));
 
         targets.changed(before, snapshot(Map.of(1, USED)));

@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_access_list_is_read_from_its_file_or_the_cache_if_no_copy_is_embedded() throws IOException {
+    void startup_uses_the_cached_access_list_if_the_list_file_is_invalid() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -123,8 +123,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The stored configuration has only the path of the access list file, not its entries. The test empties the file
-     * and reloads. A rollback must still restore the entries.
+     * The test empties an access list file, reloads, and rolls back. The old entries must return, although the original
+     * revision stored only the file's path.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -174,7 +174,7 @@ class StoredRevisionsTest {
         }
     }
 
-    /** A restart of only the process must still succeed, and must keep the running configuration revision. */
+    /** Also checks a restart without a reboot. That restart succeeds, and keeps the running configuration revision. */
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
@@ -191,7 +191,7 @@ class StoredRevisionsTest {
     @Test
     void startup_detects_lost_revisions_even_if_the_marker_file_is_empty() throws IOException {
         Revision running = runWithList();
-        // Truncate the file that names the active revision. Even an empty file makes the node expect stored revisions.
+        // Empty the marker file "running". Its mere existence tells the node that revisions were stored earlier.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backup_clears_its_traffic_warning_after_ten_idle_seconds() {
+    void the_warning_about_traffic_on_a_vrrp_backup_ends_ten_seconds_after_the_last_packet() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -58,7 +58,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_backup_warns_about_new_connections_until_it_becomes_master() {
+    void a_node_warns_if_it_receives_new_connections_while_it_is_a_vrrp_backup() {
         at(10);
         counts.connect(1, TARGET, 1, 0);
         assertThat(at(11)).containsExactly(ROUTED);
@@ -89,8 +89,8 @@ class BackupTrafficTest {
 
     @Test
     void traffic_to_an_off_link_VIP_causes_no_warning_if_the_node_is_master_of_one_vrrp_instance() {
-        // Make the node the master of one of two VRRP instances. A VIP outside the local subnets may then be routed
-        // here on purpose, so only the on-link VIP must cause a warning.
+        // The node is master of one VRRP instance, so a router may send it traffic for the off-link VIP on purpose.
+        // Expect a warning only for the on-link VIP.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -151,7 +151,7 @@ class FailingProxiesTest {
         assertThat(at(3)).isEmpty();
     }
 
-    /** Also checks that the alert stays cleared when the node becomes master again. */
+    /** The old alert must not return when the node becomes master again. */
     @Test
     void becoming_a_vrrp_backup_clears_the_connection_failure_alert() {
         address = "";
@@ -213,8 +213,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * With 16,000 targets, the counters are read only every 8 seconds. So a successful connection does not clear the
-     * alert until the next read.
+     * With 16,000 targets, Weir reads the counters only every 8 seconds. In this test, three failed connections raise
+     * an alert. A connection then succeeds, but the alert stays until second 8.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

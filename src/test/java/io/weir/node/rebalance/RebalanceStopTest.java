@@ -164,7 +164,7 @@ class RebalanceStopTest extends RebalanceFixture {
         return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
     }
 
-    /** Returns a rebalance that already steers new connections to target 3, but has reset no connection yet. */
+    /** Starts a rebalance and runs its first step. New connections now go to target 3. Nothing has been reset yet. */
     private RunningRebalance steering() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();

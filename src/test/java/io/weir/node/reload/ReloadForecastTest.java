@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void reload_errors_are_predicted_only_for_a_file_that_the_node_will_load() throws IOException {
+    void reload_errors_are_predicted_only_for_the_active_config_file_or_its_replacement() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");

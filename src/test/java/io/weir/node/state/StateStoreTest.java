@@ -238,8 +238,8 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // A process counts as another instance only if it starts with another configuration file, in the same
-        // boot, and without pinned BPF maps.
+        // A process with a different configuration file counts as a different instance. There are two exceptions: the
+        // host has rebooted, or the process has taken over the pinned BPF maps.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

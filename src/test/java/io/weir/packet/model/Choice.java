@@ -90,7 +90,7 @@ final class Choice {
 
     /** The situations in which the model checks whether a flow's previous target may still be used. */
     enum How {
-        /** A SYN matches a flow that has not timed out. The target is kept if it still accepts new connections. */
+        /** A SYN arrives for a flow that has not timed out. Keep the target if it accepts new connections. */
         NEW,
         /** A SYN matches a flow that has timed out. The target is kept only if the hash selects it again. */
         AFRESH,

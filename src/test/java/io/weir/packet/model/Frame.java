@@ -67,8 +67,7 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // For an odd length, the old checksum included a zero padding byte. The update (RFC 1624) adds the complement
-        // of every old byte, and the complement of the padding is 0xff.
+        // A checksum pads odd-length data with a zero byte. Complement that byte too (RFC 1624), which gives 0xff.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

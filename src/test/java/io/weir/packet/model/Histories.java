@@ -85,8 +85,9 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST counts as a failure only
-     * up to that age. The kernel and the model could disagree at this boundary, because the model's clock is frozen.
+     * Returns a random flow age in milliseconds, but never 1000. A target's RST counts as a failure only in a flow's
+     * first second. At exactly 1000 ms, the kernel and the model could disagree, because only the kernel's clock
+     * advances.
      */
     private int age() {
         int seconds = random.nextInt(20);

@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * Whether a reply passes the reverse path check: it must arrive on the interface that routes to its source. If that
-     * is a stacked device, such as a VLAN, a tagged reply may arrive on any interface.
+     * The reverse path check: a reply must arrive on the interface that leads to its sender. VLAN-tagged replies are
+     * exempt if the sender is behind a stacked device, such as a VLAN interface.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -50,7 +50,7 @@ final class Output {
                 && Way.hasGateway(packet.destination);
     }
 
-    /** Throws a {@link Refusal} if this reason code makes the data path drop the packet or pass it on unchanged. */
+    /** Throws a {@link Refusal} if the obstacle causes the packet to be dropped, or passed to the kernel unchanged. */
     static void requireNoRefusal(Reason obstacle) throws Refusal {
         if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
             throw new Refusal(obstacle);

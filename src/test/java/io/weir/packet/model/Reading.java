@@ -11,7 +11,10 @@ import io.weir.packet.Packet;
 import io.weir.packet.Tables;
 import io.weir.stats.Reason;
 
-/** A frame as parsed by the model. Holds the header fields, or the reason why the data path skips or drops it. */
+/**
+ * The result of parsing a frame in the test model of the data path. Holds the header fields, or the reason for skipping
+ * or dropping the frame.
+ */
 final class Reading {
 
     /** The maximum offset that the data path reads in a packet. */
@@ -75,7 +78,8 @@ final class Reading {
     }
 
     /**
-     * Whether this byte range lies inside both the IP packet and the frame, and starts no later than {@link #DEEPEST}.
+     * Whether the data path can read this byte range. The range must fit in both the IP packet and the frame. Its
+     * offset must not exceed {@link #DEEPEST}.
      */
     boolean holds(int at, int size) {
         return at <= DEEPEST && at + size <= end && at + size <= frame.length();

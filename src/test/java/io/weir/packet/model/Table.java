@@ -36,7 +36,7 @@ final class Table {
         return flows;
     }
 
-    /** Returns the flow that matches a client's packet, if the flow is in one of these states. */
+    /** Looks up the flow for a client's packet. Considers only flows in the given states. */
     Flow ofClient(Key packet, Set<State> states, long now) {
         return find(flow -> flow.key.equals(packet), states, now);
     }

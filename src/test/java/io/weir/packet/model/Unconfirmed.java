@@ -57,7 +57,7 @@ final class Unconfirmed {
         return found == null ? openForward(side, packet) : found;
     }
 
-    /** Handles a target's packet that may be the answer to a half-open flow. Returns null if it is not. */
+    /** Handles a target's reply in a half-open flow. Returns null if the packet belongs to no half-open flow. */
     private Found openReply(Hook hook, Side side, Reading packet) throws Refusal {
         Flow half = memory.renewed(memory.table.ofTarget(packet.key(), Flow.HALF_OPEN, memory.now));
         if (half == null) {
@@ -279,10 +279,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Tries to mark a flow's handshake as complete, and returns whether that succeeded. The attempt fails if the flow
-     * table is full, or if another flow already matches the target's replies.
+     * Tries to mark a flow's handshake as complete. Returns false if the flow table is full.
      *
-     * @throws Refusal if the packet comes from the client, and another flow already matches the target's replies
+     * <p>Another flow may already match the target's replies. In that case, this method returns false for a packet from
+     * the target, and throws {@link Refusal} for a packet from the client.
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -165,8 +165,8 @@ class ExplainerTest {
     }
 
     /**
-     * UDP flows with {@code :per-datagram} are not replicated, so {@code weir explain} must not mention failover for
-     * them.
+     * Also checks an exception: failover is not mentioned for UDP flows with {@code :per-datagram}, because those flows
+     * are not replicated.
      */
     @Test
     void the_explain_command_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
