@@ -3,6 +3,7 @@
 #define WEIR_ABI_BASE_H
 
 #include <linux/bpf.h>
+#include "abi/limits.h"
 
 #define WEIR_ASSERT_SIZE(type, bytes) _Static_assert(sizeof(type) == (bytes), #type " must be " #bytes " bytes")
 

@@ -12,7 +12,7 @@
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
-	__uint(max_entries, 65536);
+	__uint(max_entries, WEIR_LISTENERS);
 	__type(key, struct service_key);
 	__type(value, struct service);
 } services SEC(".maps");
@@ -21,7 +21,7 @@ struct {
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
-	__uint(max_entries, 65536);
+	__uint(max_entries, WEIR_LISTENERS);
 	__type(key, struct range_key);
 	__type(value, struct service);
 } ranges SEC(".maps");
@@ -29,7 +29,7 @@ struct {
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
-	__uint(max_entries, 262144);
+	__uint(max_entries, WEIR_SOURCE_ROUTES);
 	__type(key, struct route_key);
 	__type(value, struct route);
 } routes SEC(".maps");
@@ -59,7 +59,7 @@ struct {
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
-	__uint(max_entries, 4194304 / SLOTS_IN_WORD);
+	__uint(max_entries, WEIR_SLOTS / SLOTS_IN_WORD);
 	__type(key, __u32);
 	__type(value, __u64);
 } slots SEC(".maps");
@@ -71,7 +71,7 @@ struct {
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(map_flags, BPF_F_MMAPABLE);
-	__uint(max_entries, 4194304 / 16 / SLOTS_IN_WORD);
+	__uint(max_entries, WEIR_SLOTS / 16 / SLOTS_IN_WORD);
 	__type(key, __u32);
 	__type(value, __u64);
 } members SEC(".maps");

@@ -8,8 +8,6 @@
 #include "abi/abi.h"
 
 #define WEIR_CONNECTIONS 100000
-#define WEIR_TARGETS 16384
-#define WEIR_GROUPS 32768
 
 /*
  * The flow table, see flow/table.h. Writer: data path. To change a flow, user space sends the data path a command
@@ -50,7 +48,7 @@ struct {
 /* The source addresses for NAT and tunnels. Flows, listeners and targets refer to them by index. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
-	__uint(max_entries, SOURCE_VIP + 1);
+	__uint(max_entries, WEIR_SOURCES);
 	__type(key, __u32);
 	__type(value, struct own_address);
 } sources SEC(".maps");

@@ -65,8 +65,6 @@ enum service_flag {
 	SERVICE_LOCAL_CLIENTS = 1048576, /* a SERVICE_LOCAL listener also serves clients on this host */
 };
 
-#define FAMILY_SOURCES 16
-
 struct service {
 	__u32 proxy;
 	__u32 group;

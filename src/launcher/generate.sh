@@ -5,6 +5,7 @@
 #   target/generated/java/…/Reason.java             the packet reasons of reason.h, as a Java enum
 #   target/generated/resources/…/reason-table.js    the dashboard's severities and explanations
 #   target/generated/java/…/dataplane/abi/          the names of structs, fields, constants and maps; see abi.awk
+#   target/generated/java/…/MapLimits.java          the map sizes of limits.h
 set -euo pipefail
 export LC_ALL=C # the output must not depend on the locale
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -57,3 +58,9 @@ done
 abi_class FlowAbi bpf/abi/{flow,source}.h
 abi_class FlowCommandAbi bpf/abi/order.h
 abi_class MapShape bpf/abi/*maps.h
+
+# The engine and the model must not depend on the package dataplane. The model's copy is not public, to keep it out of the Java API.
+limits=$(awk -v class=MapLimits -f src/launcher/abi.awk bpf/abi/limits.h)
+store java/io/weir/engine/image/MapLimits.java "${limits/dataplane.abi/engine.image}"
+limits=${limits/public final class/final class}
+store java/io/weir/model/MapLimits.java "${limits/dataplane.abi/model}"

@@ -120,8 +120,8 @@ public final class ProxyOption<T> {
     /** The longest idle timeout: one week. This leaves a margin, as the data path's clock wraps after 49 days. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
-    /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */
-    public static final int SOURCES_OF_FAMILY = 16;
+    /** The maximum number of source addresses per family. */
+    public static final int SOURCES_OF_FAMILY = MapLimits.FAMILY_SOURCES;
 
     /** The shortest {@link #HELLO_TIMEOUT}. The data path checks the timeout only every 50 ms. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
+import io.weir.cluster.link.LinkKind;
 import io.weir.model.Hashes;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +28,8 @@ import java.util.stream.Stream;
  */
 public record Revision(Header header, String stored) {
 
-    /** A revision, including its header, must fit into a 16 MiB frame. */
-    public static final int MAX_BYTES = (16 << 20) - 1024;
+    /** A revision, including its header, must fit into one frame. */
+    public static final int MAX_BYTES = LinkKind.CONFIG.frameBytes() - 1024;
 
     private static final String VERSION = "weir-revision 1";
     private static final String TIMER = "(timer)";

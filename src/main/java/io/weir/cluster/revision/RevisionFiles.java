@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
+import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 public final class RevisionFiles implements RevisionStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionFiles.class);
-    private static final int MAX_BYTES = 16 << 20;
+    private static final int MAX_BYTES = LinkKind.CONFIG.frameBytes();
     private static final int MAX_UNWRITTEN_BYTES = 16 << 20;
     private static final String STAGED = "staged";
     private static final String FALLBACK = "fallback";

@@ -3,6 +3,7 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
 import io.weir.engine.RefusedException;
+import io.weir.engine.image.MapLimits;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -41,8 +42,8 @@ public record State(
         CheckResults checks,
         Map<String, Steering> steering) {
 
-    /** The limit on targets, including those of replicated flows: {@code WEIR_TARGETS} in bpf/abi/flow_maps.h. */
-    public static final int TARGET_CAPACITY = 16_384;
+    /** The limit on targets, including those of replicated flows. */
+    public static final int TARGET_CAPACITY = MapLimits.WEIR_TARGETS;
 
     public static final State UNKNOWN = new State(
             Optional.empty(),

@@ -4,6 +4,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.image.Image.GroupKey;
 import io.weir.engine.image.Image.Slice;
+import io.weir.engine.image.MapLimits;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.model.IpAddress.Family;
@@ -24,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupNumbers {
 
-    /** The maximum number of target groups. Each has an IPv4 and an IPv6 map entry (bpf/abi/config_maps.h). */
-    static final int CAPACITY = 32_768;
+    static final int CAPACITY = MapLimits.WEIR_GROUPS;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
     private final NumberPool pool;

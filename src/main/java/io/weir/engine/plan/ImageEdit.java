@@ -11,6 +11,7 @@ import io.weir.engine.image.Image.Service;
 import io.weir.engine.image.Image.ServiceKey;
 import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Image.Slots;
+import io.weir.engine.image.MapLimits;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.SharedMap;
 import io.weir.engine.plan.Ids.GroupKind;
@@ -38,14 +39,11 @@ import java.util.stream.Stream;
  */
 record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
-    /** The capacity of the route map (bpf/abi/config_maps.h). */
-    private static final int MAX_SOURCE_ROUTES = 262_144;
-
     /**
      * The limit on configured source NAT addresses: half of their BPF map. The other half holds automatically chosen
      * addresses, peers' addresses, and removed addresses that flows still use.
      */
-    private static final int MAX_SOURCE_ADDRESSES = 128;
+    private static final int MAX_SOURCE_ADDRESSES = MapLimits.WEIR_SOURCES / 2;
 
     Map<Integer, Endpoint> endpoints(State state, Set<Integer> changed) {
         var edit = SharedMap.copyOf(base.targets()).edit();
@@ -116,7 +114,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             served += proxy.listeners().isEmpty() ? 0 : proxy.sniRoutes().size();
         }
         requireRoom(configured, SniRoute.MAX_ROUTES, "SNI routes");
-        requireRoom(all.size() - served, MAX_SOURCE_ROUTES, "source routes");
+        requireRoom(all.size() - served, MapLimits.WEIR_SOURCE_ROUTES, "source routes");
         return all;
     }
 

@@ -1,6 +1,7 @@
 package io.weir.engine.plan;
 
 import io.weir.engine.image.Image.Slice;
+import io.weir.engine.image.MapLimits;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,8 +10,7 @@ import java.util.OptionalInt;
 /** A first-fit allocator for the BPF array that holds all Maglev tables. */
 final class SliceSpace {
 
-    /** The number of entries in the BPF array of Maglev slots (see bpf/abi/config_maps.h). */
-    static final int CAPACITY = 4_194_304;
+    static final int CAPACITY = MapLimits.WEIR_SLOTS;
 
     /** Large Maglev tables may fill the array only up to this many entries. The rest is reserved for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
