@@ -35,6 +35,9 @@ final class HaproxyCheck {
     /** The health check settings that all servers share, computed on first use. */
     private final Map<String, String> common = new LinkedHashMap<>();
 
+    /** Accepts the HTTP statuses that pass all expect rules so far. */
+    private IntPredicate statuses = _ -> true;
+
     HaproxyCheck(Draft draft) {
         this.draft = draft;
     }
@@ -196,7 +199,7 @@ final class HaproxyCheck {
             switch (rule.word(1)) {
                 case "connect" -> connect(rule);
                 case "send" -> request(rule, headers);
-                case "expect" -> response(rule, !seen.add("expect"));
+                case "expect" -> response(rule);
                 case "disable-on-404" ->
                     rule.differs("a server that answers 404 counts as failed, so it also loses its persistent clients");
                 case "send-state" -> rule.ignore();
@@ -264,23 +267,21 @@ final class HaproxyCheck {
                 : new Expectation(rule.word(at), rule.word(at + 1));
     }
 
-    private void response(Directive rule, boolean followsOtherExpect) {
+    private void response(Directive rule) {
         Expectation expected = expectation(rule);
         String matchType = expected.type();
         String pattern = expected.pattern();
         if (Patterns.matches(matchType, "!?r?status")) {
             IntPredicate matches =
                     matchType.endsWith("rstatus") ? statusRegex(rule, pattern) : statusList(rule, pattern);
-            common.put("expected-codes", codes(matchType.startsWith("!") ? matches.negate() : matches));
+            statuses = statuses.and(matchType.startsWith("!") ? matches.negate() : matches);
         } else if (Patterns.matches(matchType, "r?string") && !common.containsKey("expect")) {
             common.put("expect", matchType.equals("string") ? Forms.payload(pattern) : Forms.regex(pattern));
-            if (!followsOtherExpect) { // If the only expect rule tests the body, HAProxy accepts any HTTP status.
-                common.put("expected-codes", "[\"200-599\"]");
-            }
         } else {
             throw new Unsupported(
                     "Weir's checks match only status codes and one text in the body; write a check of :type :command");
         }
+        common.put("expected-codes", codes(statuses)); // any expect rule replaces the default of 200 to 399
     }
 
     private static IntPredicate statusRegex(Directive rule, String regex) {

@@ -53,6 +53,7 @@ class ImportTest extends ImportFixture {
             H stick-table type ip size 1k expire 2h¶stick on src,ipmask(24) => :session-persistence {:timeout-sec 7200 :prefix-v4 24 :group "s"}
             H option httpchk => :type :http :method "OPTIONS" :path "/" :expected-codes ["200-399"]
             H option httpchk HEAD /up HTTP/1.1\\r\\nHost:\\ www.example.com => :method "HEAD" :path "/up" :expected-codes ["200-399"] :host "www.example.com"
+            H option httpchk¶http-check expect ! status 503¶http-check expect ! status 404 => :expected-codes ["200-403" "405-502" "504-599"]
             H option httpchk¶http-check send meth GET uri /a hdr X-Y z¶http-check expect ! rstatus ^5 => :path "/a" :expected-codes ["200-499"] :headers {"X-Y" "z"}
             H option httpchk /a¶http-check expect string ok¶default-server check-ssl verify none => :type :https :method "OPTIONS" :path "/a" :expected-codes ["200-599"] :expect "ok"
             H option tcp-check¶tcp-check expect string +OK¶tcp-check send a\\x00¶tcp-check expect rstring ^b => :steps [{:expect "+OK"} {:send {:hex "6100"} :expect {:regex "^b"}}]
