@@ -172,7 +172,7 @@ would_interrupt_traffic() {
         ls "$pins/links" 2>/dev/null || true
         # On kernels before 6.6, earlier versions of Weir pinned no links for TC, so also check the record in /run/weir.
         grep -s '^interface' "/run/weir/data-paths/$(echo "${pins#/}" | sed 's,/,%2f,g')" || true
-    done | grep -q . && weir check -c /etc/weir/weir.edn 2>/dev/null | grep -q 'no proxy'
+    done | grep -q . && [ "$(weir check --has-proxies -c /etc/weir/weir.edn 2>/dev/null)" = false ]
 }
 
 # Prints the service's pin paths: the default path, and each existing path that weir.edn or its saved copy names outside a comment.

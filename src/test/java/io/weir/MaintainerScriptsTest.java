@@ -119,12 +119,12 @@ class MaintainerScriptsTest {
      * configuration would interrupt that traffic.
      */
     @ParameterizedTest
-    @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String served, boolean starts)
+    @CsvSource({"false, false", "true, true"})
+    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String hasProxies, boolean starts)
             throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
-        command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
-        assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))
+        command("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
+        assertThat(run("postinst", Map.of("STATE", "inactive", "HAS_PROXIES", hasProxies), "configure"))
                 .isZero();
         assertThat(changes()).isEqualTo(starts ? List.of("deb-systemd-invoke start weir.service") : List.of());
         assertThat(Files.readString(host.resolve("output")).contains("would interrupt this host's traffic"))
@@ -136,7 +136,7 @@ class MaintainerScriptsTest {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
-        command("weir", "echo 'weir.edn is valid: no proxy, so nothing is forwarded'\n");
+        command("weir", "[ $2 != --has-proxies ] || echo false\n");
         assertThat(run("postinst", Map.of("STATE", "inactive"), "configure")).isZero();
         assertThat(changes()).isEmpty();
     }

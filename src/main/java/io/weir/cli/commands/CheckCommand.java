@@ -38,6 +38,9 @@ final class CheckCommand extends PrintingCommand {
     @Option(names = "--diff", description = "Show what a reload would change")
     private boolean diff;
 
+    @Option(names = "--has-proxies", hidden = true, description = "Print only true or false, for the package's scripts")
+    private boolean asksForProxies;
+
     @Override
     void run() {
         Optional<String> option = isJson() ? Optional.of("--json") : source.firstGiven();
@@ -48,10 +51,12 @@ final class CheckCommand extends PrintingCommand {
         configuration.requireUsableFiles();
         Desired desired = configuration.desired();
 
+        if (asksForProxies) {
+            out().println(desired.settings().revisions() || !desired.proxies().isEmpty());
+            return;
+        }
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // Do not print "no proxy" if the proxies come from stored revisions. packaging/lifecycle.sh searches for
-            // that text, and would refuse to start Weir to avoid interrupting traffic.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             String summary = isJoined
