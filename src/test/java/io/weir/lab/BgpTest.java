@@ -1,27 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import static io.weir.failover.Rack.Place.FOUR;
 import static io.weir.failover.Rack.Place.ONE;
-import static io.weir.failover.Rack.Place.THREE;
 import static io.weir.failover.Rack.Place.TWO;
 import static io.weir.failover.RoutedCluster.Layout.DIRECT_RETURN;
-import static io.weir.failover.RoutedCluster.Layout.HOST_SOURCES;
 import static io.weir.failover.RoutedCluster.Layout.ROUTED_SOURCES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.within;
 
 import io.weir.failover.CheckingClient;
-import io.weir.failover.Outcome;
 import io.weir.failover.Rack;
-import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
-import io.weir.failover.RoutedCluster.Layout;
 import io.weir.testing.LabTest;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -36,11 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @LabTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class BgpTest {
-
-    private static final String PREFIX = "weirbgp";
-    private static final int CONNECTIONS = 200;
-    private static final Duration WATCH = Duration.ofMillis(500);
+class BgpTest extends BgpNodeFailureCases {
 
     /** The two-node cluster that the first two tests share. */
     private @Nullable RoutedCluster pair;
@@ -180,110 +167,6 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_joining_node_gets_no_traffic_until_it_has_received_the_flows_of_a_dead_peer() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 3, ONE, TWO);
-                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
-            drain(cluster, TWO);
-            cluster.rack().cut(ONE);
-            cluster.start(THREE);
-            cluster.awaitRoutes(TWO, THREE);
-            allLive(client, CONNECTIONS);
-        }
-    }
-
-    @Test
-    @Tag("slow")
-    void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
-                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
-                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
-            // Simulate an upgrade by resizing the flow table, which also makes the node copy its flows.
-            cluster.edit(
-                    TWO,
-                    text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
-            together(
-                    () -> cluster.powerOff(ONE),
-                    () -> cluster.start(FOUR),
-                    () -> {
-                        cluster.stop(TWO);
-                        cluster.start(TWO);
-                    },
-                    () -> drain(cluster, THREE));
-            cluster.awaitRoutes(TWO, THREE, FOUR);
-            Outcome outcome = allLive(client, 10_000);
-            Proof.say(
-                    "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections live",
-                    outcome.survivors(), outcome.total());
-        }
-    }
-
-    @Test
-    @Tag("slow")
-    void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
-        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
-                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
-                CheckingClient client = CheckingClient.start(cluster.rack())) {
-            // Start the nodes one at a time. Loading their BPF programs in parallel can exceed the start timeout.
-            Stream.of(TWO, THREE, FOUR).forEach(cluster::start);
-            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
-            client.hold(10_000);
-            cluster.awaitSync(ONE, TWO, THREE, FOUR);
-            client.mark();
-            long ofTwo = serverSockets(cluster)
-                    .lines()
-                    .filter(line -> line.matches(".*(10.9.0.2|2001:db8:9::2)]?:\\d+ *"))
-                    .count();
-            assertThat(ofTwo).isPositive();
-
-            cluster.powerOff(TWO);
-            cluster.awaitRoutes(ONE, THREE, FOUR);
-            Outcome outcome = allLive(client, 10_000);
-            cluster.rack().reconnect(TWO);
-            cluster.start(TWO);
-            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
-            allLive(client, 10_000);
-            Proof.say(
-                    "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that began %,d",
-                    outcome.survivors(), outcome.total(), ofTwo);
-        }
-    }
-
-    /**
-     * Each node uses its own address as the NAT source. Before the failure, one node joins and another goes on standby.
-     * Neither step may break a connection.
-     */
-    @Test
-    @Tag("slow")
-    void a_node_failure_breaks_only_the_connections_that_use_its_NAT_source_address() throws Exception {
-        try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
-                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
-            long ofOne = serverSockets(cluster)
-                    .lines()
-                    .filter(line -> line.matches(".*[.:]251]?:\\d+ *"))
-                    .count();
-            cluster.start(THREE);
-            cluster.awaitRoutes(ONE, TWO, THREE);
-            allLive(client, CONNECTIONS);
-            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
-            cluster.awaitRoutes(TWO, THREE);
-            allLive(client, CONNECTIONS);
-
-            cluster.powerOff(ONE);
-            client.mark();
-            Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
-            assertThat(outcome.survivors())
-                    .isBetween(1L, CONNECTIONS - 1L)
-                    // Expect to lose only the connections that use the dead node's NAT source address. Allow a small
-                    // error, because ofOne may also count health check connections.
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L));
-            Proof.say(
-                    "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
-                    outcome.survivors(), outcome.total(), ofOne);
-        }
-    }
-
-    @Test
-    @Tag("slow")
     void dsr_connections_survive_a_planned_failover_to_a_peer_with_different_targets() throws Exception {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
@@ -331,71 +214,5 @@ class BgpTest {
                     Duration.ofMinutes(1),
                     () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
         }
-    }
-
-    /**
-     * Requests standby, and returns the answer. Retries if the node answers that no peer is ready. A peer may still be
-     * unready for a moment after the router has learned its BGP route.
-     */
-    private static String enterStandby(RoutedCluster cluster, Place at) {
-        AtomicReference<String> answer = new AtomicReference<>();
-        Await.until("a peer is ready", () -> {
-            answer.set(cluster.api(at, "POST", "standby"));
-            return !answer.get().contains("no other node can take the VIPs");
-        });
-        return answer.get();
-    }
-
-    /** Lists the established connections of both servers. */
-    private static String serverSockets(RoutedCluster cluster) {
-        return cluster.rack().in(Rack.BACKEND, "ss -Htn state established")
-                + "\n"
-                + cluster.rack().in(Rack.SECOND_BACKEND, "ss -Htn state established");
-    }
-
-    /**
-     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
-     * this server, it sends the next packet to the other server, and the connection breaks.
-     */
-    private static void drain(RoutedCluster cluster, Place at) {
-        Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
-                .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));
-    }
-
-    private static RoutedCluster started(Layout layout, int hosts, Place... first) throws Exception {
-        RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
-        try {
-            together(Stream.of(first)
-                    .<Runnable>map(place -> () -> cluster.start(place))
-                    .toArray(Runnable[]::new));
-            cluster.awaitRoutes(first);
-            return cluster;
-        } catch (RuntimeException failed) {
-            cluster.close();
-            throw failed;
-        }
-    }
-
-    private static CheckingClient holding(RoutedCluster cluster, int connections, Place... nodes) {
-        CheckingClient client = CheckingClient.start(cluster.rack());
-        client.hold(connections);
-        cluster.awaitSync(nodes);
-        client.mark();
-        return client;
-    }
-
-    private static void together(Runnable... works) {
-        Stream.of(works)
-                .map(work -> CompletableFuture.runAsync(work, Thread.ofPlatform()::start))
-                .toList()
-                .forEach(CompletableFuture::join);
-    }
-
-    private static Outcome allLive(CheckingClient client, int connections) {
-        Outcome outcome = client.survey(WATCH, Await.LONG);
-        assertThat(outcome.failures()).isEmpty();
-        assertThat(outcome.survivors()).isEqualTo(connections);
-        client.mark();
-        return outcome;
     }
 }

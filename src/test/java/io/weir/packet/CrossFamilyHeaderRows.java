@@ -163,7 +163,7 @@ final class CrossFamilyHeaderRows {
                                             .client()
                                             .translated(large)
                                             .frame());
-                            assertThat(story.path().segmentSize()).isEqualTo(largest);
+                            assertThat(story.path().runner().segmentSize()).isEqualTo(largest);
                             assertThat(story.path()
                                             .run(Hook.INGRESS, Side.CLIENTS, large.frame(), largest + 1)
                                             .changed()

@@ -1,7 +1,5 @@
 package io.weir.packet;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -10,7 +8,6 @@ import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
-import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.TestRun;
 import io.weir.model.Endpoint;
@@ -35,25 +32,6 @@ import java.util.concurrent.TimeoutException;
  */
 public final class DataPath implements AutoCloseable {
 
-    /** The offset of gso_size in struct __sk_buff. */
-    private static final int SKB_GSO_SIZE = 176;
-
-    // The offset and the size of the field "cb" (control block) in struct __sk_buff.
-    private static final int SKB_CONTROL_BLOCK = 48;
-    private static final int CONTROL_BLOCK_BYTES = 20;
-
-    /**
-     * The flag BPF_F_TEST_SKB_CHECKSUM_COMPLETE (newer kernels only). It simulates a NIC that checksums the whole
-     * packet. The run fails with EBADMSG if the program changes the packet but not that checksum.
-     */
-    private static final int CHECKSUM_COMPLETE = 4;
-
-    /**
-     * The minimum size of the output buffer. It is this large because SNI routing can turn a short input packet into a
-     * full-sized TCP segment.
-     */
-    static final int LONGEST_MADE = 1600;
-
     static final byte POISON = (byte) 0xa5;
 
     private final Surroundings surroundings;
@@ -64,15 +42,12 @@ public final class DataPath implements AutoCloseable {
     private final CounterReader counters;
     private final FlowCommands shadowCommands;
     private final ShadowTable shadows;
-    private final boolean checksumComplete;
+    private final ProgramRunner runner;
     private int room;
     private Hellos hellos;
     private boolean poisoned;
     private Modes modes = Modes.NONE;
     private Pooling pooling = Pooling.NONE;
-    private boolean forgetsSums;
-    private byte[] controlBlock = {};
-    private byte[] lastContext = {};
     // A cached copy of the counters, read after the last packet. Null if they must be read again.
     private Counters last;
 
@@ -90,7 +65,7 @@ public final class DataPath implements AutoCloseable {
                 shadowCommands,
                 Setup.HZ,
                 () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
-        this.checksumComplete = knowsChecksumComplete();
+        this.runner = new ProgramRunner(objects, surroundings);
         resize(room);
     }
 
@@ -213,6 +188,10 @@ public final class DataPath implements AutoCloseable {
         return tables;
     }
 
+    ProgramRunner runner() {
+        return runner;
+    }
+
     /** Returns the SNI routing part of the data path. The first call loads its BPF programs. */
     Hellos hellos() {
         if (hellos == null) {
@@ -277,7 +256,7 @@ public final class DataPath implements AutoCloseable {
      * resize leaves the offloaded checksum stale, which makes BPF_PROG_TEST_RUN fail.
      */
     public void forgetSums(boolean forgets) {
-        forgetsSums = forgets;
+        runner.forgetSums(forgets);
     }
 
     /**
@@ -295,46 +274,7 @@ public final class DataPath implements AutoCloseable {
     /** Runs only the BPF program of this hook on a frame, and returns the raw result. Does not read the counters. */
     public TestRun.Result hand(Hook hook, Side side, byte[] frame, int segment) {
         last = null;
-        int index = surroundings.index(side);
-        int at = hook == Hook.EGRESS ? surroundings.index(Side.CLIENTS) : index;
-        TestRun run = hook == Hook.XDP
-                ? TestRun.xdp(frame, index)
-                : TestRun.skb(frame, at, index).withFlags(checksumComplete && !forgetsSums ? CHECKSUM_COMPLETE : 0);
-        if (segment > 0) {
-            MemorySegment context = MemorySegment.ofArray(run.context());
-            context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, segment);
-        }
-        if (controlBlock.length > 0) {
-            System.arraycopy(controlBlock, 0, run.context(), SKB_CONTROL_BLOCK, CONTROL_BLOCK_BYTES);
-            controlBlock = new byte[0];
-        }
-        String program = switch (hook) {
-            case XDP -> BpfObjects.XDP;
-            case INGRESS -> BpfObjects.INGRESS;
-            case EGRESS -> BpfObjects.EGRESS;
-        };
-        TestRun.Result result = new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags())
-                .on(objects.program(program));
-        lastContext = result.context();
-        return result;
-    }
-
-    /**
-     * Returns the contents of skb->cb after the most recent run of a TC program. The kernel preserves this field when a
-     * program redirects the packet to ingress.
-     */
-    byte[] controlBlock() {
-        return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
-    }
-
-    /** Sets skb->cb of the next packet, which must be for a TC program. */
-    void controlBlock(byte[] bytes) {
-        controlBlock = bytes.clone();
-    }
-
-    /** Returns the value of skb->gso_size after the last TC program run. */
-    int segmentSize() {
-        return MemorySegment.ofArray(lastContext).get(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE);
+        return runner.run(hook, side, frame, segment);
     }
 
     /** Returns the frames that were injected at the clients' interface since the last call. */
@@ -383,15 +323,6 @@ public final class DataPath implements AutoCloseable {
             MemorySegment value = arena.allocate(scratch.valueSize(), 8);
             value.fill(POISON);
             scratch.update(Installation.number(0, arena), value);
-        }
-    }
-
-    private boolean knowsChecksumComplete() {
-        try {
-            TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE).on(objects.program(BpfObjects.INGRESS));
-            return true;
-        } catch (KernelException unknown) {
-            return false;
         }
     }
 

@@ -268,13 +268,17 @@ final class FragmentationRows {
         Step first = story.here(side, packet);
         byte[] whole = first.result();
         first.answered(Reason.FRAGMENTED, whole);
-        byte[] controlBlock = path.controlBlock();
+        byte[] controlBlock = path.runner().controlBlock();
         path.forgetSums(true);
         for (int i = 0; i < fragments; i++) {
-            path.controlBlock(controlBlock);
+            path.runner().controlBlock(controlBlock);
             check.accept(story.at(Hook.INGRESS, side, whole), i);
             System.arraycopy(
-                    path.controlBlock(), MARK_BYTES, controlBlock, MARK_BYTES, controlBlock.length - MARK_BYTES);
+                    path.runner().controlBlock(),
+                    MARK_BYTES,
+                    controlBlock,
+                    MARK_BYTES,
+                    controlBlock.length - MARK_BYTES);
             if (side == Side.CLIENTS) {
                 assertThat(path.injected()).as("clones after fragment %d", i).hasSize(i + 1 < fragments ? 1 : 0);
             }

@@ -194,7 +194,7 @@ final class Hellos {
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
                 .frame();
-        new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0).on(objects.program(BpfObjects.TICK));
+        new TestRun(frame, new byte[0], ProgramRunner.LONGEST_MADE, 1, 0).on(objects.program(BpfObjects.TICK));
     }
 
     /**

@@ -6,80 +6,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Listing;
 import io.weir.lab.Await;
-import io.weir.model.Endpoint;
-import io.weir.model.IpAddress;
 import io.weir.model.Outage;
-import io.weir.model.TargetSource;
-import io.weir.probe.NameResolver;
-import io.weir.probe.NameStatus;
 import io.weir.probe.ServiceAnswer;
-import io.weir.probe.ServiceAnswer.Service;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the discovery of targets from files and from SRV records. The files are real, and DNS is simulated. */
-class DiscoveryTest {
+class DiscoveryTest extends DiscoveryFixture {
 
     private static final String SRV = "srv:_a._tcp.test";
-
-    @TempDir
-    private Path directory;
-
-    private final Dns dns = new Dns();
-    private final AtomicLong clock = new AtomicLong();
-    private final Map<String, NameStatus> lookups = new HashMap<>();
-
-    private static final class Dns implements NameResolver {
-        final Map<String, String> hosts = new ConcurrentHashMap<>();
-        volatile ServiceAnswer answer = new ServiceAnswer.Failed("down");
-
-        @Override
-        public CompletableFuture<Answer> resolve(String host) {
-            Result v4 = Optional.ofNullable(hosts.get(host))
-                    .map(address -> NameResolver.of(List.of(IpAddress.parse(address)), ""))
-                    .orElse(Result.failed("down"));
-            return CompletableFuture.completedFuture(new Answer(v4, Result.nothing("none")));
-        }
-
-        @Override
-        public CompletableFuture<ServiceAnswer> services(String name) {
-            return CompletableFuture.completedFuture(answer);
-        }
-
-        /** Sets the SRV answer. Each comma-separated record is {@code PRIORITY WEIGHT PORT HOST [ADDRESS...]}. */
-        void serve(String records) {
-            answer = new ServiceAnswer.Found(Stream.of(records.split(", "))
-                    .map(record -> List.of(record.split(" ")))
-                    .map(words -> new Service(
-                            words.get(3),
-                            Integer.parseInt(words.get(2)),
-                            Integer.parseInt(words.get(0)),
-                            Integer.parseInt(words.get(1)),
-                            words.stream().skip(4).map(IpAddress::parse).toList()))
-                    .toList());
-        }
-    }
 
     private Discovery discovery() {
         return new Discovery(
@@ -98,12 +46,6 @@ class DiscoveryTest {
 
     private static Map<String, String> startSrv(Discovery discovery) {
         return start(discovery, "{:srv \"_a._tcp.test\"}");
-    }
-
-    private static String text(Listing listing) {
-        return listing.members().stream()
-                .map(member -> member.endpoint() + "=" + member.weight() + "/" + member.tier())
-                .collect(Collectors.joining(" "));
     }
 
     /** Each row has SRV records, and then the expected targets as {@code ENDPOINT=WEIGHT/TIER}. */
@@ -246,164 +188,5 @@ class DiscoveryTest {
             discovery.poll();
             assertThat(discovery.outages()).isEmpty();
         }
-    }
-
-    private WatchedSource watchedFile() {
-        WatchedSource source = new WatchedSource(
-                TargetSource.file(directory.resolve("web")),
-                Duration.ofSeconds(30),
-                Optional.empty(),
-                Optional.empty(),
-                Runnable::run,
-                dns);
-        source.beginReading(0, true);
-        poll(source);
-        return source;
-    }
-
-    private String poll(WatchedSource source) {
-        source.beginReading(clock.addAndGet(200), false);
-        source.finishReading();
-        source.resolve(host -> Optional.ofNullable(lookups.get(host)), _ -> Optional.empty(), clock.get());
-        return text(source.listing().orElseThrow());
-    }
-
-    private void replace(String text) throws IOException {
-        Path next = Files.writeString(directory.resolve("next"), text);
-        Files.move(next, directory.resolve("web"), StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    @Test
-    void a_target_file_is_not_loaded_while_it_is_still_being_written() throws IOException {
-        replace("10.0.0.9:80\n");
-        WatchedSource source = watchedFile();
-
-        for (String part : List.of("", "10.0.0.1:80\n", "10.0.0.1:80\n10.0.0.2:80\n")) {
-            Files.writeString(directory.resolve("web"), part);
-            assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
-            assertThat(source.problem(clock.get())).isEmpty();
-        }
-        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
-    }
-
-    @Test
-    void a_target_file_that_never_stops_changing_is_reported_as_a_problem() throws IOException {
-        replace("10.0.0.9:80\n");
-        WatchedSource source = watchedFile();
-
-        for (int i = 1; i <= PolledFile.MAX_UNSETTLED; i++) {
-            Files.writeString(directory.resolve("web"), "10.0.0.1:80\n" + "#".repeat(i));
-            assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
-        }
-        assertThat(source.problem(clock.get()).orElseThrow()).contains("written continuously");
-
-        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
-        assertThat(source.problem(clock.get())).isEmpty();
-    }
-
-    @Test
-    void a_reload_rereads_the_target_file_even_during_a_periodic_poll() throws IOException {
-        replace("10.0.0.9:80\n");
-        WatchedSource source = watchedFile();
-
-        replace("10.0.0.10:80\n");
-        source.beginReading(clock.get(), false);
-        source.beginReading(clock.get(), true);
-        source.finishReading();
-        source.resolve(_ -> Optional.empty(), _ -> Optional.empty(), clock.get());
-
-        assertThat(text(source.listing().orElseThrow())).isEqualTo("10.0.0.10:80=100/0");
-    }
-
-    private void lookedUp(String host, String... addresses) {
-        lookups.put(
-                host,
-                new NameStatus(
-                        host,
-                        Stream.of(addresses).map(IpAddress::parse).toList(),
-                        Optional.empty(),
-                        0,
-                        Optional.empty()));
-    }
-
-    /**
-     * A changed target file is applied as soon as its new host names are resolved. If DNS takes more than one second,
-     * the file is applied without those hosts.
-     */
-    @Test
-    void slow_dns_delays_a_change_of_the_target_file_by_at_most_one_second() throws IOException {
-        replace("10.0.0.1:80\n");
-        WatchedSource source = watchedFile();
-
-        lookedUp("renamed");
-        replace("renamed:80\n10.0.0.2:80\n");
-        poll(source);
-        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
-        lookedUp("renamed", "10.0.0.1");
-        assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
-
-        lookedUp("slow");
-        replace("slow:80\n10.0.0.3:80\n");
-        poll(source);
-        poll(source);
-        clock.addAndGet(1_000);
-        assertThat(poll(source)).isEqualTo("10.0.0.3:80=100/0");
-    }
-
-    @Test
-    void a_file_that_is_replaced_before_every_poll_is_still_read() throws IOException {
-        replace("10.0.0.9:80\n");
-        WatchedSource source = watchedFile();
-
-        replace("10.0.0.10:80\n");
-        poll(source);
-        replace("10.0.0.2:80\n");
-
-        assertThat(poll(source)).isEqualTo("10.0.0.2:80=100/0");
-    }
-
-    @Test
-    void a_target_file_is_reread_when_a_symlink_in_its_path_is_replaced() throws IOException {
-        // Create two versions of the file, and switch between them with a symlink, as Kubernetes does for mounted
-        // files.
-        for (int version = 1; version <= 2; version++) {
-            Files.writeString(
-                    Files.createDirectory(directory.resolve("v" + version)).resolve("web"),
-                    "10.0.0." + version + ":80\n");
-        }
-        Path data = Files.createSymbolicLink(directory.resolve("..data"), Path.of("v1"));
-        Files.createSymbolicLink(directory.resolve("web"), Path.of("..data/web"));
-        WatchedSource source = watchedFile();
-
-        Files.move(
-                Files.createSymbolicLink(directory.resolve("next"), Path.of("v2")),
-                data,
-                StandardCopyOption.ATOMIC_MOVE);
-        poll(source);
-
-        assertThat(poll(source)).isEqualTo("10.0.0.2:80=100/0");
-    }
-
-    @Test
-    void the_list_of_removed_targets_is_limited_in_size_and_its_entries_expire() throws IOException {
-        replace("10.0.0.9:80\n");
-        WatchedSource source = watchedFile();
-        for (int host = 1; host <= 3; host++) {
-            String address = "10.0.0." + host + ":";
-            replace(IntStream.rangeClosed(1, 600)
-                    .mapToObj(port -> address + port + "\n")
-                    .collect(Collectors.joining()));
-            poll(source);
-            poll(source);
-        }
-        assertThat(source.listing().orElseThrow().former())
-                .hasSize(1024)
-                .contains(Endpoint.parse("10.0.0.2:1"))
-                .doesNotContain(Endpoint.parse("10.0.0.9:80"));
-
-        clock.addAndGet(WatchedSource.FORMER_MS);
-        poll(source);
-
-        assertThat(source.listing().orElseThrow().former()).isEmpty();
     }
 }

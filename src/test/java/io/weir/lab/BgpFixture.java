@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.failover.CheckingClient;
+import io.weir.failover.Outcome;
+import io.weir.failover.Rack;
+import io.weir.failover.Rack.Place;
+import io.weir.failover.RoutedCluster;
+import io.weir.failover.RoutedCluster.Layout;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/** Starts clusters that announce their VIPs by BGP, and checks the connections through them. */
+abstract class BgpFixture {
+
+    static final String PREFIX = "weirbgp";
+    static final int CONNECTIONS = 200;
+    static final Duration WATCH = Duration.ofMillis(500);
+
+    /**
+     * Requests standby, and returns the answer. Retries if the node answers that no peer is ready. A peer may still be
+     * unready for a moment after the router has learned its BGP route.
+     */
+    static String enterStandby(RoutedCluster cluster, Place at) {
+        AtomicReference<String> answer = new AtomicReference<>();
+        Await.until("a peer is ready", () -> {
+            answer.set(cluster.api(at, "POST", "standby"));
+            return !answer.get().contains("no other node can take the VIPs");
+        });
+        return answer.get();
+    }
+
+    /** Lists the established connections of both servers. */
+    static String serverSockets(RoutedCluster cluster) {
+        return cluster.rack().in(Rack.BACKEND, "ss -Htn state established")
+                + "\n"
+                + cluster.rack().in(Rack.SECOND_BACKEND, "ss -Htn state established");
+    }
+
+    static RoutedCluster started(Layout layout, int hosts, Place... first) throws Exception {
+        RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
+        try {
+            together(Stream.of(first)
+                    .<Runnable>map(place -> () -> cluster.start(place))
+                    .toArray(Runnable[]::new));
+            cluster.awaitRoutes(first);
+            return cluster;
+        } catch (RuntimeException failed) {
+            cluster.close();
+            throw failed;
+        }
+    }
+
+    static CheckingClient holding(RoutedCluster cluster, int connections, Place... nodes) {
+        CheckingClient client = CheckingClient.start(cluster.rack());
+        client.hold(connections);
+        cluster.awaitSync(nodes);
+        client.mark();
+        return client;
+    }
+
+    static void together(Runnable... works) {
+        Stream.of(works)
+                .map(work -> CompletableFuture.runAsync(work, Thread.ofPlatform()::start))
+                .toList()
+                .forEach(CompletableFuture::join);
+    }
+
+    static Outcome allLive(CheckingClient client, int connections) {
+        Outcome outcome = client.survey(WATCH, Await.LONG);
+        assertThat(outcome.failures()).isEmpty();
+        assertThat(outcome.survivors()).isEqualTo(connections);
+        client.mark();
+        return outcome;
+    }
+}

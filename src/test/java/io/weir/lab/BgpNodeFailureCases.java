@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static io.weir.failover.Rack.Place.FOUR;
+import static io.weir.failover.Rack.Place.ONE;
+import static io.weir.failover.Rack.Place.THREE;
+import static io.weir.failover.Rack.Place.TWO;
+import static io.weir.failover.RoutedCluster.Layout.DIRECT_RETURN;
+import static io.weir.failover.RoutedCluster.Layout.HOST_SOURCES;
+import static io.weir.failover.RoutedCluster.Layout.ROUTED_SOURCES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.weir.failover.CheckingClient;
+import io.weir.failover.Outcome;
+import io.weir.failover.Rack.Place;
+import io.weir.failover.RoutedCluster;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests node failures in BGP clusters of three or four nodes. These tests run as part of {@link BgpTest}, because they
+ * use the same network namespace names.
+ */
+abstract class BgpNodeFailureCases extends BgpFixture {
+
+    @Test
+    @Tag("slow")
+    void a_joining_node_gets_no_traffic_until_it_has_received_the_flows_of_a_dead_peer() throws Exception {
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 3, ONE, TWO);
+                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            drain(cluster, TWO);
+            cluster.rack().cut(ONE);
+            cluster.start(THREE);
+            cluster.awaitRoutes(TWO, THREE);
+            allLive(client, CONNECTIONS);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
+                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
+                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
+            // Simulate an upgrade by resizing the flow table, which also makes the node copy its flows.
+            cluster.edit(
+                    TWO,
+                    text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
+            together(
+                    () -> cluster.powerOff(ONE),
+                    () -> cluster.start(FOUR),
+                    () -> {
+                        cluster.stop(TWO);
+                        cluster.start(TWO);
+                    },
+                    () -> drain(cluster, THREE));
+            cluster.awaitRoutes(TWO, THREE, FOUR);
+            Outcome outcome = allLive(client, 10_000);
+            Proof.say(
+                    "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections live",
+                    outcome.survivors(), outcome.total());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
+        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
+                AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            // Start the nodes one at a time. Loading their BPF programs in parallel can exceed the start timeout.
+            Stream.of(TWO, THREE, FOUR).forEach(cluster::start);
+            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
+            client.hold(10_000);
+            cluster.awaitSync(ONE, TWO, THREE, FOUR);
+            client.mark();
+            long ofTwo = serverSockets(cluster)
+                    .lines()
+                    .filter(line -> line.matches(".*(10.9.0.2|2001:db8:9::2)]?:\\d+ *"))
+                    .count();
+            assertThat(ofTwo).isPositive();
+
+            cluster.powerOff(TWO);
+            cluster.awaitRoutes(ONE, THREE, FOUR);
+            Outcome outcome = allLive(client, 10_000);
+            cluster.rack().reconnect(TWO);
+            cluster.start(TWO);
+            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
+            allLive(client, 10_000);
+            Proof.say(
+                    "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that began %,d",
+                    outcome.survivors(), outcome.total(), ofTwo);
+        }
+    }
+
+    /**
+     * Each node uses its own address as the NAT source. Before the failure, one node joins and another goes on standby.
+     * Neither step may break a connection.
+     */
+    @Test
+    @Tag("slow")
+    void a_node_failure_breaks_only_the_connections_that_use_its_NAT_source_address() throws Exception {
+        try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
+                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            long ofOne = serverSockets(cluster)
+                    .lines()
+                    .filter(line -> line.matches(".*[.:]251]?:\\d+ *"))
+                    .count();
+            cluster.start(THREE);
+            cluster.awaitRoutes(ONE, TWO, THREE);
+            allLive(client, CONNECTIONS);
+            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
+            cluster.awaitRoutes(TWO, THREE);
+            allLive(client, CONNECTIONS);
+
+            cluster.powerOff(ONE);
+            client.mark();
+            Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
+            assertThat(outcome.survivors())
+                    .isBetween(1L, CONNECTIONS - 1L)
+                    // Expect to lose only the connections that use the dead node's NAT source address. Allow a small
+                    // error, because ofOne may also count health check connections.
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L));
+            Proof.say(
+                    "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
+                    outcome.survivors(), outcome.total(), ofOne);
+        }
+    }
+
+    /**
+     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
+     * this server, it sends the next packet to the other server, and the connection breaks.
+     */
+    private static void drain(RoutedCluster cluster, Place at) {
+        Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
+                .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));
+    }
+}
