@@ -5,6 +5,7 @@ import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
 import static io.weir.system.Feature.CROSS_FAMILY;
 import static io.weir.system.Feature.DRAIN;
+import static io.weir.system.Feature.DSR;
 import static io.weir.system.Feature.DUAL_STACK;
 import static io.weir.system.Feature.FULL_NAT;
 import static io.weir.system.Feature.GATEWAY;
@@ -28,6 +29,7 @@ import static io.weir.system.Feature.REBALANCE;
 import static io.weir.system.Feature.RELOAD;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
+import static io.weir.system.Feature.RESIZE;
 import static io.weir.system.Feature.SERVERS_ON_NODES;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
@@ -79,7 +81,9 @@ class SystemTest {
                     Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY, CROSS_FAMILY),
                     Set.of(SOURCE_NETWORKS, FULL_NAT, LONG, POWER_OFF),
                     Set.of(PER_DATAGRAM, LARGE_DATAGRAMS, IPIP, IPV4),
-                    Set.of(TARGET_FILES, HOST_NAMES, LONG, KILL, POWER_OFF)));
+                    Set.of(TARGET_FILES, HOST_NAMES, LONG, KILL, POWER_OFF),
+                    Set.of(RESIZE, DSR, LONG),
+                    Set.of(RESIZE, FULL_NAT, LONG)));
 
     @Test
     void a_random_scenario_passes_all_checks_in_each_network_topology() {
