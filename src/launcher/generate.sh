@@ -62,5 +62,4 @@ abi_class MapShape bpf/abi/*maps.h
 # The engine and the model must not depend on the package dataplane. The model's copy is not public, to keep it out of the Java API.
 limits=$(awk -v class=MapLimits -f src/launcher/abi.awk bpf/abi/limits.h)
 store java/io/weir/engine/image/MapLimits.java "${limits/dataplane.abi/engine.image}"
-limits=${limits/public final class/final class}
-store java/io/weir/model/MapLimits.java "${limits/dataplane.abi/model}"
+store java/io/weir/model/ModelLimits.java "$(sed 's/dataplane.abi/model/; s/^public //; s/MapLimits/ModelLimits/' <<<"$limits")"

@@ -25,7 +25,7 @@ public record Listen(
      * The maximum number of listeners in the data path. A port range counts as up to 30 listeners (see {@link
      * PortRange#blocks}).
      */
-    public static final int MAX_LISTENERS = MapLimits.WEIR_LISTENERS;
+    public static final int MAX_LISTENERS = ModelLimits.WEIR_LISTENERS;
 
     public Listen {
         interfaces = AnnotatedList.copyOf(interfaces);

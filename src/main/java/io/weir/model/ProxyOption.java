@@ -121,7 +121,7 @@ public final class ProxyOption<T> {
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
     /** The maximum number of source addresses per family. */
-    public static final int SOURCES_OF_FAMILY = MapLimits.FAMILY_SOURCES;
+    public static final int SOURCES_OF_FAMILY = ModelLimits.FAMILY_SOURCES;
 
     /** The shortest {@link #HELLO_TIMEOUT}. The data path checks the timeout only every 50 ms. */
     public static final long MIN_HELLO_TIMEOUT_MS = 100;

@@ -12,7 +12,7 @@ public record SniRoute(String hostname, Group group, boolean sessionPersistence)
      * The maximum total number of SNI routes over all proxies. This is half the size of the BPF map, because an update
      * adds the new routes before it removes the old ones.
      */
-    public static final int MAX_ROUTES = MapLimits.WEIR_GROUPS / 2;
+    public static final int MAX_ROUTES = ModelLimits.WEIR_GROUPS / 2;
 
     /** @throws IllegalArgumentException if the host name is not a valid TLS server name */
     public SniRoute {

@@ -1,5 +1,7 @@
 package io.weir.cluster.link;
 
+import io.weir.cluster.revision.Revision;
+
 /**
  * The kind of traffic on a link. Each kind has its own connections, so that bulk data never delays a ping. The ordinals
  * are part of the wire format.
@@ -11,7 +13,7 @@ public enum LinkKind {
     FACTS(1 << 20, 4 << 20),
     FLOWS(64 << 10, 4 << 20),
     /** Carries whole configurations. Older Weir versions reject such links; see {@link Identity#takesConfigLinks}. */
-    CONFIG(16 << 20, 32 << 20);
+    CONFIG(Revision.MAX_ENCODED_BYTES, 2 * Revision.MAX_ENCODED_BYTES);
 
     private final int frameBytes;
     private final int queueBytes;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
-import io.weir.cluster.link.LinkKind;
 import io.weir.model.Hashes;
 import java.util.HashMap;
 import java.util.List;
@@ -28,8 +27,10 @@ import java.util.stream.Stream;
  */
 public record Revision(Header header, String stored) {
 
-    /** A revision, including its header, must fit into one frame. */
-    public static final int MAX_BYTES = LinkKind.CONFIG.frameBytes() - 1024;
+    /** The size limit of a revision with its header, in a file or in a cluster message. */
+    public static final int MAX_ENCODED_BYTES = 16 << 20;
+
+    public static final int MAX_BYTES = MAX_ENCODED_BYTES - 1024;
 
     private static final String VERSION = "weir-revision 1";
     private static final String TIMER = "(timer)";

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
-import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
@@ -30,7 +29,6 @@ import org.slf4j.LoggerFactory;
 public final class RevisionFiles implements RevisionStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionFiles.class);
-    private static final int MAX_BYTES = LinkKind.CONFIG.frameBytes();
     private static final int MAX_UNWRITTEN_BYTES = 16 << 20;
     private static final String STAGED = "staged";
     private static final String FALLBACK = "fallback";
@@ -124,7 +122,7 @@ public final class RevisionFiles implements RevisionStore {
         }
         Path file = directory.resolve(id);
         try {
-            return Optional.of(Revision.parse(OwnFiles.read(file, MAX_BYTES)))
+            return Optional.of(Revision.parse(OwnFiles.read(file, Revision.MAX_ENCODED_BYTES)))
                     .filter(revision -> revision.id().equals(id))
                     .orElseThrow(() -> new IOException(file + " has been changed or damaged"));
         } catch (IllegalArgumentException malformed) {
