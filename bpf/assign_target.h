@@ -19,8 +19,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * How many entries of the group's member list to try if the Maglev slots yield no usable target. For example, the
- * search may have to skip the targets on the client's own host. This limit allows for 15 such targets.
+ * If the search of the Maglev slots finds no usable target, Weir tries this many targets from the group's member list.
+ * So it can skip up to 15 unusable targets, such as those on the client's own host.
  */
 #define OTHER_MEMBERS 16
 
@@ -32,8 +32,8 @@ static __always_inline const struct target *target_at(__u32 index)
 }
 
 /*
- * Returns the index of the nth alternative to the chosen target, or -1 after the last. The first alternatives come from
- * the subsequent Maglev slots, and the rest from the group's member list.
+ * Returns the index of the nth target to try if the chosen target is unusable, or -1 if there is none to try. The first
+ * OTHER_SLOTS tries use the Maglev slots after the chosen slot. Later tries use the group's member list.
  */
 __noinline int nth_other_target(struct choice *choice, __u32 n)
 {

@@ -143,11 +143,11 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 }
 
 /*
- * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow.
+ * Handles a SYN that matches a confirmed flow. If the target has closed that flow, a new flow replaces it.
  *
- * A flow that is still open is kept, because the SYN may be forged. syn_opens_second_flow() then decides whether to
- * forward the SYN to the same target or to open a second flow. A second flow replaces the old one only after its
- * handshake; see yield_to_newer_flow().
+ * The SYN may be forged, so it must not end an open flow. syn_opens_second_flow() chooses one of two actions:
+ * - Forward the SYN to the open flow's target.
+ * - Create a second flow. The old flow stays until the new handshake completes; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -179,11 +179,11 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * A client with a confirmed flow may open a new connection from the same port. Returns whether the client's packet
- * belongs to that new connection. May also change the old, confirmed flow:
+ * Handles a client that reuses the port of an established flow for a new connection. Returns true if the packet belongs
+ * to the new connection.
  *
- * - Ends the old flow if the packet completes the new handshake.
- * - Clears the old flow's FLOW_REOPENING flag if the new connection no longer has a half-open flow.
+ * If the new handshake completes, this function ends the old flow. If the new attempt has disappeared from the flow
+ * table, it clears the old flow's FLOW_REOPENING flag.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -219,12 +219,13 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Direct server return: whether to ignore the packet's flow, and deliver the packet to the server on this host.
+ * Whether to deliver a packet to the server on this host, although it matches a flow. Applies only to direct server
+ * return.
  *
- * After the VIP has moved to a peer, that peer may send packets to this host's server. They can match a stale flow
- * here, but must not be balanced a second time.
+ * Suppose that the VIP moves to a peer, and the peer forwards a packet to the server on this host. This node may still
+ * have a flow for that client. Using that flow would balance the packet a second time.
  *
- * A SYN ends the stale flow. Other packets leave the flow idle, so that the peer can take it over.
+ * A SYN ends the old flow. Other packets do not refresh it, so that the peer can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -275,11 +276,12 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether a reply belongs to a newer, half-open flow instead of this confirmed flow. Both flows exist when a client
- * reuses its port for a new connection to the same target.
+ * A client that reconnects from the same port to the same target has two flows: the old, confirmed flow and
+ * a new, half-open flow. Returns true if the target's reply belongs to the new flow.
  *
- * Once the target has closed the old flow, every reply belongs to the newer flow. Until then, only a SYN-ACK or an RST
- * does, because the new SYN may be forged and the old connection may still be alive.
+ * - If the target has closed the old flow, the new flow gets all replies.
+ * - Otherwise the new flow gets only SYN-ACKs and RSTs. The old connection may still be alive, because the
+ *   new SYN may be forged.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -310,8 +312,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * Reuse the closing flow for the new connection, unless the target has closed the flow. Some modes, such as
-	 * full NAT, never reuse a flow; see mode_reopens().
+	 * The SYN-ACK starts a new connection, so reuse the old connection's flow record. There are two exceptions: the
+	 * target has finished closing the old connection, or the mode always needs a new record (as full NAT does).
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
@@ -351,8 +353,10 @@ __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Updates a confirmed flow's state from a reply. Only a reply that passes the reverse path check can close or restart
- * the flow. Other replies may be forged, so they are only translated.
+ * Updates the state of a confirmed (established) flow when the target replies.
+ *
+ * A reply that fails the reverse path check may be forged. Weir still translates such a reply, but does not let it
+ * close or restart the flow.
  */
 __noinline enum step track_confirmed_reply(hook_context *context, struct scratch *scratch)
 {

@@ -27,15 +27,14 @@
 #include "output/next_hop.h"
 
 /*
- * How long Weir still recognizes a target's packets after their flow was deleted. For example, the answer to a
- * keepalive probe may arrive late. The time is limited because the client may reuse its port to connect to the target
- * directly, without the VIP.
+ * How long a deleted flow still matches packets from its target, such as a late answer to a keepalive probe. Later
+ * packets may belong to a new connection: the client can reuse its port to connect directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Called when a target's packet matches a deleted flow. Returns true if the packet may really belong to a newer
- * connection. Weir then ignores the deleted flow, and sends no RST.
+ * A target's packet has matched a deleted flow. Returns true if the match may be accidental, because a newer connection
+ * could be using the same ports. Weir then ignores the deleted flow, and sends no RST.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -43,10 +42,10 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, assume that the packet does not belong to the deleted flow. A target on this host may have sent
-	 * it on a new connection that runs through another node. Also, this hook cannot reply with an RST.
+	 * At TC egress, the packet may come from a target on this host, on a new connection through another node. This
+	 * hook also cannot reply with an RST. So treat the packet as unrelated to the deleted flow.
 	 *
-	 * If the flow does not use source NAT, RST packets are exempt from this rule.
+	 * Exception: without source NAT, an RST from the target goes on to the normal check below.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -28,8 +28,8 @@ __noinline bool is_from_own_address(struct packet *packet)
  * Whether an outgoing packet is a full-NAT reply from a server on this host. The caller must have filled in
  * scratch->rewrite.
  *
- * The egress hook does not translate such a reply. The node that owns the NAT source address translates it on arrival.
- * If that node is this host, the reply arrives over loopback.
+ * Such a reply is translated on ingress, not on egress. It first travels to the node that has the NAT source address,
+ * over loopback if that node is this host.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -67,16 +67,16 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether another node will translate a reply from a server on this host. If so, the reply must leave this
- * host untranslated. "scratch" must hold the reply's flow and rewrite.
+ * Whether a reply from a server on this host must leave untranslated, because another node will translate it.
+ * "scratch" must hold the reply's flow and rewrite.
  *
- * The reply reaches another node in two cases:
+ * Full NAT: the node that has the NAT source address translates the reply.
  *
- * 1. The flow uses full NAT. The reply goes to the node that has the NAT source address.
- * 2. The flow uses plain NAT, a peer owns the flow and has the VIP, and the reply is routed through a
- *    gateway. That gateway is the peer, because plain NAT requires servers to route through the VIP's node.
- *
- * Case 2 excludes listeners that are configured for full NAT, because their servers may use any gateway.
+ * Plain NAT: servers must use the node that has the VIP as their gateway. So a peer translates the reply if
+ * all of these conditions hold:
+ * - A peer owns the flow and has the VIP.
+ * - The reply is routed through a gateway.
+ * - The listener is not configured for full NAT, which would let its servers use any gateway.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -89,13 +89,13 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a client's packet must be delivered to the server on this host without load balancing. This concerns direct
- * server return, where every server has the VIP as a local address. There are two cases:
+ * Whether a packet must skip load balancing and go to the backend on this host. This applies only to direct
+ * server return, where every backend has the VIP as a local address. There are two cases:
  *
- * 1. The packet's source MAC belongs to another server of this VIP. That server's kernel never forwards a packet for
- *    the VIP. So Weir on that server has sent the packet, and has already balanced it.
- * 2. The client runs on this host and uses the VIP as its source address. No other server could answer this client: a
- *    reply to the VIP would never leave that server's host.
+ * 1. Weir on another backend host has already balanced the packet. The source MAC proves this: only Weir
+ *    forwards packets for the VIP from a backend host, because the kernel there would deliver them locally.
+ * 2. A client on this host uses the VIP as its source address. A remote backend could not answer, because it
+ *    would deliver the reply to itself.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {
@@ -120,8 +120,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a packet skips load balancing because it is for a DSR backend on this host; see is_for_own_server_inline().
- * The listener ("service") may be NULL.
+ * Whether the packet is for a direct server return backend that runs on this host. Such a packet must not be
+ * load-balanced; see is_for_own_server_inline(). "service" may be NULL.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

@@ -143,9 +143,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Checks whether the selected target is unusable for this connection. For example, the client may already be connected
- * to that target from the same port, through another listener. If the target is unusable, predicts which target
- * reselect_target() would choose instead.
+ * Predicts the fallback target that reselect_target() would choose after a conflict. A conflict occurs, for example, if
+ * the same client port is already connected to the selected target through another listener.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -179,7 +178,10 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 	return reason ?: mode_finds_source(scratch) ? REASON_NONE : REASON_NO_SOURCE_PORT;
 }
 
-/* Whether the flow in scratch->entry has ended. A UDP flow ends when its target is no longer eligible for traffic. */
+/*
+ * Whether the flow in scratch->entry has ended. UDP has no FIN, so a UDP flow counts as ended if it may no longer use
+ * its target.
+ */
 __noinline bool explain_is_over(struct scratch *scratch)
 {
 	const struct flow *flow = scratch ? &scratch->entry.flow : NULL;

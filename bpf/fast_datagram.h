@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for a :per-datagram listener, which picks a target for each UDP datagram; see open_datagram.h.
- * These datagrams belong to no established flow, so this path skips the flow lookup and its cache misses.
+ * The XDP fast path for :per-datagram listeners, which pick a target for each UDP datagram; see open_datagram.h. It
+ * handles only the ports in settings.datagram_ports. A rate limit, :hash-seed, :hairpin or :cross-family turns it off.
  *
- * A client may still have an old flow from before :per-datagram was enabled:
- * - With full NAT or direct server return, the old flow gets no more packets, so it times out.
- * - With plain NAT, the target's replies still match the old flow, so it would not time out. The slow path ends it.
- *
- * A rate limit, :hash-seed, :hairpin or :cross-family turns this path off. The path is tried only for datagrams whose
- * destination port is marked in settings.datagram_ports.
+ * To avoid cache misses, this path does not look for an established flow. Such a flow exists only if it was opened
+ * before :per-datagram was enabled. In full NAT and direct server return, that leftover flow simply times out. In plain
+ * NAT, the target's replies would keep the flow alive, so the slow path ends it.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -16,10 +13,10 @@
 #include "fast_syn.h"
 
 /*
- * How many times per second the slow path refreshes a flow record of a :per-datagram listener. Weir needs these records
- * to translate replies. A client socket has one record for each target that it reaches.
+ * With :per-datagram, Weir translates replies using one flow record for each pair of client socket and target. The slow
+ * path refreshes a record that is in use this many times per second.
  *
- * The client may still have an ordinary flow from before :per-datagram was enabled. A refresh ends that flow.
+ * A refresh also ends any ordinary flow that the socket opened before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 
@@ -37,8 +34,8 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Compares "entry" with the datagram's record in the flow table. Returns true if the record exists, matches, and is not
- * yet due for renewal. As a side effect, the record is copied into "entry".
+ * Reads the datagram's record from the flow table into "entry". Returns false if the record is missing or due for
+ * renewal. Also returns false if the record differs from the values that the caller put in "entry", such as the target.
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

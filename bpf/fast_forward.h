@@ -26,9 +26,10 @@ enum fast_result {
 };
 
 /*
- * Whether an up-to-date next hop is cached for a flow's packet. For a reply, the hop is copied to *to_client.
+ * Whether the packet can use its cached next hop. For a reply, also copies the hop to *to_client.
  *
- * For a UDP client's packets, this returns false once per second, so that the slow path can recheck the target.
+ * Returns false if the hop is stale. Also returns false once per second for a UDP client's packet, so that the slow
+ * path checks whether the target is still usable.
  */
 static __always_inline bool has_cached_hop(union hop_words *to_client, const struct found_flow *found,
 					   const struct target_counters *counters, enum direction direction,
@@ -184,13 +185,12 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Checks that a flow record was not reused during the fast path's lock-free read.
+ * Call this after the fast path has read a flow record without a lock. Returns false if the record was reused in the
+ * meantime.
  *
- * The CPU must not run this check before the caller's reads. To enforce that order, the caller computes "digest" from
- * the fields that it has read; see flow_is_unchanged().
- *
- * The caller may omit the target, mode and tunnel fields, because this function rereads them and adds them to "digest".
- * Rereading is enough, because a CPU never reorders two loads from one address.
+ * "digest" acts as a read barrier, and must be computed from the fields that were read; see flow_is_unchanged(). This
+ * function adds the target, mode and tunnel fields itself. That also covers the caller's reads of these fields, because
+ * a CPU never reorders two loads from one address.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -216,8 +216,10 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * XORs the outer IP addresses of an encapsulated frame into one value. flow_is_unchanged() uses that value as a data
- * dependency, to keep the CPU from reordering loads.
+ * Returns a digest of the tunnel header's IP addresses.
+ *
+ * The caller reads the flow without a lock, and then validates the read with flow_is_unchanged(). Passing the digest to
+ * that check forces the CPU to load the addresses first.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

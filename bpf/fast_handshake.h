@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the last two packets of a TCP handshake, the SYN-ACK and the ACK. The caller looks up the flow
- * record, and passes its id and a copy of its first 8 bytes ("word").
+ * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. The caller looks up the flow record. It
+ * passes the record's id, and the record's first 8 bytes as "word".
  *
- * Some features need the slow path for the whole handshake; fast_syn.h lists them. With :hairpin, only the SYN needs
- * the slow path.
+ * fast_syn.h lists the features that need the slow path. They need it for the whole handshake, except for :hairpin,
+ * which needs it only for the SYN.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -42,15 +42,15 @@ static __always_inline bool begin_read(struct unlocked_read *read, __u32 id, __u
 	       !has_timed_out(read->flow, settings, jiffies());
 }
 
-/* Whether no other CPU has changed the record since begin_read(). The caller must hold the bucket's lock. */
+/* Whether the record is unchanged since begin_read(). The caller must hold the bucket's lock. */
 static __always_inline bool is_unchanged(const struct unlocked_read *read)
 {
 	return read->bucket->inserts == read->inserts && flow_word(read->flow) == read->word;
 }
 
 /*
- * Returns true only if no other flow record has the same client address and port. Precondition: the record is in the
- * bucket that this address and port hash to.
+ * Whether this is the only flow record with its client address and port. Returns false if in doubt. Do not call this
+ * for a record that has overflowed into another bucket.
  */
 static __always_inline bool is_sole_record(const struct unlocked_read *read, __u32 id)
 {
@@ -131,8 +131,8 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
 	/*
-	 * If other flows have the same client address and port, the reply may belong to one of them, so use the slow
-	 * path. Full NAT needs no such check, because the reply's destination port identifies the flow.
+	 * A client can have several flows from the same port. In that case, let the slow path find the flow that this
+	 * reply belongs to. Full NAT skips this check, because there the reply's destination port identifies the flow.
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;
@@ -170,10 +170,10 @@ static __always_inline bool has_room_for(const struct flow *flow, const struct s
 }
 
 /*
- * Returns "word", a flow record's first 8 bytes, with the state advanced to FLOW_ESTABLISHED.
+ * Advances the state in "word" (a flow record's first 8 bytes) to FLOW_ESTABLISHED.
  *
- * The state machine expects ON_SYN_ACK before ON_CONFIRM. This function applies both events, because with direct server
- * return this host never sees the SYN-ACK.
+ * With direct server return, this host never sees the SYN-ACK. The state machine requires that event, so simulate it
+ * first.
  */
 static __always_inline __u64 word_after_handshake(__u64 word)
 {
@@ -227,10 +227,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	__sync_fetch_and_add(&counters->half_open, -1);
 	count_handshake(counters, flow_proxy(&copy), copy.target, HANDSHAKE_COMPLETED);
 	account_confirmed(&copy, id, word, false, copy.handshake, settings);
-	/*
-	 * Allocate the flow's traffic counters in the map "totals". totals_flush() creates a missing entry, even though
-	 * there is nothing to flush yet.
-	 */
+	/* Create the flow's traffic counters in the map "totals". totals_flush() does this as a side effect. */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(id, DIRECTION_FORWARD, 0);
 	return true;

@@ -37,8 +37,8 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Picks a NAT source port for the flow. Returns the hash bucket (struct port_set) in which the port must be
- * reserved, and stores the port's preferred slot in *home.
+ * Picks a NAT source port for the flow, but does not reserve it. Returns the port's bucket in the hash table of source
+ * ports, and sets *home to the slot that the port hashes to.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
 							  const struct settings *settings)

@@ -9,9 +9,10 @@
 #include "hook/xdp.h"
 
 /*
- * Reads the packet's headers again. Call this after a map lookup. BPF preserves only four registers across a lookup,
- * and reading a field again is cheaper than saving it on the stack. The compiler keeps only the loads whose results are
- * used.
+ * Reloads the header fields from the frame. Call this after a map lookup.
+ *
+ * Only four BPF registers survive a lookup, and reloading a field is cheaper than spilling it to the stack. The
+ * compiler removes the loads of unused fields.
  */
 static __always_inline void reread(struct packet *packet, const void *frame)
 {

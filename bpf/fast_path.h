@@ -58,7 +58,7 @@ static __always_inline bool is_established_without_flags(__u64 word)
 {
 	__u64 state_and_flags = word >> 48;
 
-	/* Without the barrier, the compiler would replace the shift with code that needs two 64-bit constants. */
+	/* Make the compiler keep the shift. It would otherwise mask and compare with two 64-bit constants. */
 	barrier_var(state_and_flags);
 	return likely(state_and_flags == FLOW_ESTABLISHED);
 }
@@ -139,8 +139,9 @@ static __always_inline int forward_reply(hook_context *context, struct packet *p
 }
 
 /*
- * Runs the fast path, and returns a verdict or an enum fast_result. Returns XDP_PASS at once if XDP cannot handle the
- * packet or the packet is not for Weir. The packet then continues to the TC hook. "family" must be a constant.
+ * Runs the fast path. Returns an XDP verdict or an enum fast_result. "family" must be a compile-time constant.
+ *
+ * Packets that are not for Weir, or that XDP cannot handle, get XDP_PASS and continue to the TC hook.
  */
 static __always_inline int fast_path(hook_context *context, void *frame, enum family family, bool may_be_partial,
 				     const struct settings *settings)

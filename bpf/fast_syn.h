@@ -96,8 +96,8 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * If full NAT is not in use (port_sets is 0), prefetch the flow's bucket now, to overlap with the listener
-	 * lookup. Otherwise the prefetch happens later, because it depends on the listener's mode.
+	 * Prefetch the flow's bucket, so that it loads during the listener lookup. Full NAT does its own prefetch. So
+	 * if full NAT is in use (port_sets is nonzero), find out the listener's mode first.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -134,8 +134,8 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 }
 
 /*
- * Reports a connection that has failed with an ICMP error. "No route" and "host unreachable" come from this host or a
- * router, so they do not count as a refusal by the target.
+ * Reports a connection that has failed with an ICMP error. Most codes count as "refused by the target". The exceptions
+ * are "no route" and "host unreachable", because a router or this host sends those.
  */
 static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
 {

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles listeners with the option :per-datagram, which select a target for each UDP datagram. Called by balance().
+ * Implements :per-datagram, which selects a target for each UDP datagram. Called by balance().
  *
- * The NAT modes must translate the replies, so they keep one flow record for each pair of client socket and target.
- * These records stay in the state FLOW_PER_DATAGRAM. They can always be evicted, do not count as connections, and are
- * not replicated to peers. Direct server return needs no flow record.
+ * Direct server return needs no flow records for this. The NAT modes need them to translate replies:
+ * - A client socket has one record per target, so the record's hash includes the target.
+ * - A record stays in the state FLOW_PER_DATAGRAM, and does not count as a connection.
+ * - A record expires after the UDP timeout, but can be evicted at any time.
+ * - Records are not replicated to peers, so a failover loses the replies that are in flight.
  *
- * For these records, the flow table's hash also covers the target. A record expires after the UDP timeout.
- *
- * Peers have no copy of the records, so replies that are in flight during a failover are lost.
- *
- * A target's reply can cause an ICMP error on the client's side. Weir selects a target for that error as it does for a
- * datagram. So the error may not reach the target that sent the reply.
+ * ICMP errors from the client's side are balanced like datagrams. So an error about one target's reply may
+ * reach a different target.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H
@@ -20,10 +18,9 @@
 #include "output/obstacle.h"
 
 /*
- * Whether the stored flow record still translates packets as a new record would. A record can become outdated after a
- * reload, or when this host's address changes.
+ * Whether a stored flow record is still valid. A reload or a change of this host's address can make it outdated.
  *
- * Do not compare flow.source directly. It can refer to the same VIP either as SOURCE_VIP or by index; see is_own_vip().
+ * The comparison avoids flow.source, because that field has two encodings for the same VIP. See is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -33,8 +30,10 @@ static __always_inline bool is_up_to_date(const struct flow *stored, const struc
 }
 
 /*
- * Looks for an existing flow record with the same client address, client port and target as scratch->entry. If that
- * record is up to date, copies it to scratch->entry and returns true. If it is outdated, removes it.
+ * Looks up a flow record by the client address, client port and target in scratch->entry. On success, copies the record
+ * to scratch->entry and returns true.
+ *
+ * An outdated record is removed, and counts as not found.
  */
 __noinline bool find_datagram_record(struct scratch *scratch)
 {
@@ -56,19 +55,15 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 /*
  * Inserts the flow record for a datagram that needs no source NAT.
  *
- * Suppose that a client socket has reached this target through VIP A, and now reaches it through VIP B. A reply from
- * the target would match the records of both VIPs, so only one record can stay:
- * - If A's listener has :per-datagram, A's record is removed. Replies then appear to come from B.
- * - Otherwise A's record stays, and all replies appear to come from A.
+ * The client socket may already have a flow to this target through another VIP. Replies would match both flows, so only
+ * one is kept, and its VIP becomes the source of all replies. The new flow wins only if the old flow uses
+ * :per-datagram.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	/*
-	 * remove_duplicate() expects the flow_word() of the old record. We can compute it from the new record, because
-	 * both have the same client and state.
-	 */
+	/* Remove the old record. It has the same client and state as the new record, and thus the same flow_word(). */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
 	return record_insert(entry) == INSERT_NO_ROOM ? STEP_REFUSE : STEP_TRANSLATE;
@@ -101,8 +96,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * Return early if Weir must fragment this datagram (see output/fragmentation.h). This function will run again
-	 * for the fragments, and then apply the rate limits and create the flow record.
+	 * If the datagram must be fragmented, skip the rate limits and the flow record for now. Both are handled when
+	 * the fragments come back through this function; see output/fragmentation.h.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

@@ -58,8 +58,8 @@ static __always_inline void note_repeated_syn(struct flow_entry *entry)
 }
 
 /*
- * Whether this packet is a retransmission that belongs to an existing half-open flow. If so, the flow is copied to
- * scratch->entry. If the half-open flow turns out to be left over from an earlier connection, it is removed.
+ * Looks up the half-open flow of a retransmitted packet, and copies it to scratch->entry. Returns false if the packet
+ * is not a retransmission. Also removes a stale half-open flow with the same addresses and ports.
  */
 __noinline bool find_repeated_open(struct scratch *scratch)
 {
@@ -115,8 +115,8 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether the flow can still move to another target. A TCP connection cannot move after its handshake. A fragmented
- * packet can move a flow only with its first fragment.
+ * Whether the flow can still move to another target. Returns false after a TCP handshake, and if the packet is an IP
+ * fragment other than the first.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
@@ -125,15 +125,16 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
- * get. Weir looks for another target for the flow in these cases:
- * - The current target accepts no more connections.
- * - A retry is due, because the current target has refused the SYN or has not answered.
- * - The client already has a connection from the same port to the current target, through another VIP.
- * - The client has used the same port to connect straight to the current target, bypassing the VIP.
+ * Handles a repeated SYN or datagram of a half-open flow. "chosen" is the target that a new flow would get.
  *
- * If only the last case applies and no other target is usable, the flow keeps its current target. The packet is not
- * refused, because the direct connection may have ended by now.
+ * Weir tries to move the flow to another target if the current target:
+ * 1. accepts no more connections,
+ * 2. has refused or ignored the SYN, and a retry is due,
+ * 3. already serves this client port through another VIP, or
+ * 4. has a direct connection (without a VIP) from this client port.
+ *
+ * Case 4 alone never causes a refusal, because the direct connection may have ended. If no other target is
+ * usable, the flow stays where it is.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -182,9 +183,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
- * The same client port may already be connected to the same target through another VIP. That older flow would then get
- * the target's replies. Weir checks for this conflict only on a retransmission, or when it confirms the new flow. This
- * saves one lookup per SYN during a flood.
+ * Two flows conflict if a client uses one source port for two VIPs and gets the same target. All replies then match the
+ * older flow. To save a lookup per SYN during a flood, this function does not check for that conflict. Weir checks
+ * later, on a retransmission or when it confirms the new flow.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -229,8 +230,8 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Tries to assign the flow in scratch->entry to the target with this index. Returns whether that target is usable.
- * "skipped" holds the indices of two targets to avoid, 16 bits each.
+ * Tries to move the flow in scratch->entry to the target "index", and returns true on success. "skipped" packs the
+ * 16-bit indices of two targets that must not be chosen.
  */
 __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
@@ -253,8 +254,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * On a retry, first try the client's target from the session persistence table. Another connection may
-		 * have changed that entry since this flow's first SYN.
+		 * Look the client up in the session persistence table again, and try that target first. Another
+		 * connection may have moved the client to a new target since this flow's first SYN.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -276,10 +277,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Stops retrying a SYN, because there is no other target to try. During retries, Weir hides the target's RSTs from the
- * client. After this call, the next RST reaches the client.
- *
- * Does nothing unless the target has refused the SYN.
+ * Stops retrying a refused SYN. Call this when no other target is left. Weir hides the target's RSTs during retries,
+ * but will now forward the next RST to the client.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
@@ -299,8 +298,8 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 }
 
 /*
- * Reopens the flow with another target. If no other target is usable, the outcome depends on scratch->reason, which the
- * caller sets. With REASON_NONE, the flow keeps its current target. With any other value, the packet is refused.
+ * Reopens the flow with another target. If there is none, refuses the packet with scratch->reason. To fall back to the
+ * current target instead, the caller sets scratch->reason to REASON_NONE.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, this code
- * costs one comparison per packet. The daemon keeps extending settings.trace_until while someone reads the trace, so
- * tracing stops by itself if the daemon dies. Only the packets of listeners and their connections are traced, and each
- * fragment of a datagram is traced separately.
+ * Captures packets for "weir trace", before and after the data path handles them. It captures only the traffic of
+ * Weir's listeners, and treats each IP fragment as a separate packet.
+ *
+ * Tracing ends at the deadline settings.trace_until. The daemon extends the deadline while someone reads the trace, so
+ * tracing stops if the daemon dies. When tracing is off, it costs one comparison per packet.
  */
 #ifndef WEIR_TRACE_H
 #define WEIR_TRACE_H
@@ -119,10 +120,10 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the current packet's connection has the client, proxy and target that the user asked to trace.
+ * Whether the current packet matches the user's trace filter (client, proxy and target).
  *
- * Pass is_handled = false before the data path has processed the packet. A new connection has no target at that point,
- * so the filter's target is not compared.
+ * is_handled is true once the data path has processed the packet. Until then, a new connection has no target, so only
+ * its client and proxy are compared.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -227,8 +228,8 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 		return false;
 	tracing->trace.length_in = 0;
 	/*
-	 * Skip the copy if the trace rate limit is reached. Still set is_active, so that trace_end() counts the packet
-	 * as omitted.
+	 * If the trace rate limit is reached, do not capture the packet. Set is_active anyway, so that trace_end()
+	 * counts the packet as omitted.
 	 */
 	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
 		return tracing->is_active = true;

@@ -114,12 +114,13 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Detects a host's first ARP or NDP request for key->address after another VRRP master has announced that address.
- * Returns false for a retry, or if there was no recent announcement.
+ * Returns true if both conditions hold:
+ * - Another VRRP master has recently announced key->address.
+ * - This ARP or NDP request is the sender's first attempt since that announcement.
  *
- * A duplicate within half a second does not count as a retry. Real retries come after about a second (RFC 4861 section
- * 10, RFC 1122 section 2.3.2.1). Duplicates do occur: Linux can send two solicitations at once for an IPv6 gateway (see
- * rt6_probe).
+ * Requests within half a second count as one attempt, because Linux can send two solicitations at once for an
+ * IPv6 gateway (see rt6_probe). A real retry comes after about a second (RFC 4861 section 10, RFC 1122 section
+ * 2.3.2.1).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
@@ -148,11 +149,13 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 }
 
 /*
- * Whether to drop an ARP or neighbour discovery request, so that only the other VRRP master answers it. The master that
- * announced the address last should answer. Call this for outgoing frames too, because it also records announcements.
+ * Whether to drop an ARP or NDP request. If two hosts are VRRP master at once, only the host that announced the address
+ * last should answer.
  *
- * Unicast requests are never dropped, because their sender already uses this host's MAC. Neither are duplicate address
- * probes (requests without a source address).
+ * Unicast requests always pass, because their sender already uses this host's MAC. Duplicate address probes, which have
+ * no source address, also pass.
+ *
+ * This function also records the announcements of both hosts, so call it for outgoing frames too.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {

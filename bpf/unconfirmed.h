@@ -101,10 +101,11 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Decides between two flows that match a client's packet: this half-open flow, and a confirmed or replicated flow.
- * Returns true if the packet belongs to the half-open flow.
+ * Whether a client's packet belongs to this half-open flow. Called when the packet also matches a confirmed or
+ * replicated flow.
  *
- * A half-open flow that began without a SYN (PICKED_UP) loses, because this node only guessed its target.
+ * If the half-open flow began without a SYN (PICKED_UP), this node only guessed its target, so the other flow gets the
+ * packet.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -306,8 +307,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 }
 
 /*
- * Calls mode_close() for scratch->entry. Inlining this function would enlarge the stack frame of balance(), and leave
- * less of the limited BPF stack for every function that balance() calls.
+ * A wrapper that keeps mode_close() from being inlined into balance(). This saves BPF stack for the other functions
+ * that balance() calls.
  */
 __noinline int close_unconfirmed(hook_context *context, struct scratch *scratch, struct closing *closing)
 {

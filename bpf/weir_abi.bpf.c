@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Describes the shared types and maps to user space, which reads this object's BTF and never loads it into the kernel.
- * The BTF of the real programs is incomplete, because clang emits only the types that are used by a map, a variable or
- * a non-inlined function.
+ * This object is never loaded into the kernel. User space reads its BTF to learn the layout of the shared types and
+ * maps.
+ *
+ * The BTF of the real programs lacks some types. clang emits a type only if a map, a variable or a non-inlined function
+ * uses it.
  */
 #include "abi/diagnosis_maps.h"
 #include "abi/hello_maps.h"

@@ -39,13 +39,14 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is too full to keep this flow beyond its idle timeout. Flows that may be forged have a
- * lower threshold, so that a flood displaces them before real connections.
+ * Whether the table is too full to keep this flow beyond its idle timeout.
  *
- * - A flow that may be forged is removed if the table is 50% full.
- * - Any flow is removed if the table is 75% full (the high watermark).
- * - Any flow is removed if verified flows alone fill 50% of the table. Only TCP flows in the NAT modes have a
- *   verified client address.
+ * For a flow that may be forged, the threshold is 50% of the table. This low threshold makes a flood displace
+ * such flows before real connections.
+ *
+ * For any other flow, the table is too full in two cases:
+ * - It is 75% full (the high watermark).
+ * - TCP flows in the NAT modes fill 50% of it. Only these flows have a verified client address.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -57,11 +58,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether TCP flows fill at least three quarters of the table (the high watermark). Above this mark, Weir trusts a
- * client's RST and expires the flow early.
+ * Whether the flow table is at least three quarters full. If so, Weir expires a flow early after a client's RST,
+ * although the RST could be forged.
  *
- * UDP and direct server return flows (expiry->datagrams) do not count, because they are easy to forge. Otherwise an
- * attacker could fill the table with them, and make Weir trust forged RSTs.
+ * UDP and direct server return flows (expiry->datagrams) are not counted. An attacker could easily create them with
+ * forged packets, and so trigger the early expiry.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -69,13 +70,13 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table. The main cases are, from longest to shortest:
+ * Returns how long an idle flow stays in the table.
  *
- * - By default: the retention time of RFC 5382 or RFC 4787, because the target may still answer.
- * - If the table is filling up, or the client has sent an RST: the idle timeout.
- * - If the client has sent an RST and the table is above its high watermark: the closing timeout.
+ * Normally a flow stays for the long retention time of RFC 5382 or RFC 4787, because the target may still answer. When
+ * the table is filling up, the flow stays only for its idle timeout.
  *
- * A client's RST does not end the flow at once, because the RST may be forged.
+ * A client's RST may be forged, so the flow still gets its idle timeout after one. If the table is above its high
+ * watermark, such a flow gets only the short closing timeout.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -85,15 +86,15 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* never expires: flow_examine() resets the idle connection instead (:on-idle :reset) */
+		return ~0u; /* no expiry with :on-idle :reset, because flow_examine() resets the connection */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * In direct server return (DSR), Weir never sees the target's FIN. So a flow normally keeps its full idle
-	 * timeout after the client's FIN.
+	 * The client has closed a direct server return (DSR) flow. Weir cannot see whether the target is still sending,
+	 * so the flow normally keeps its full idle timeout.
 	 *
-	 * To free space, use the short closing timeout once UDP and DSR flows (expiry->datagrams) fill a quarter of the
-	 * table. high_watermark is three quarters of the table.
+	 * If UDP and DSR flows fill a quarter of the table (high_watermark / 3), use the short closing timeout to free
+	 * space.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -118,8 +119,8 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * In the NAT modes, ANSWERED_UNPROVEN means that a reply arrived on an unexpected interface, so the handshake may have
- * succeeded. In direct server return, every flow has that flag, so the flag is ignored.
+ * Do not report it if a reply arrived on an unexpected interface (ANSWERED_UNPROVEN), because the handshake may have
+ * succeeded. This exception does not apply to direct server return, which sets ANSWERED_UNPROVEN on every flow.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -150,8 +151,8 @@ __noinline bool load_if_failed(__u32 id)
 /*
  * Frees a half-open flow that has timed out.
  *
- * An unfinished TCP handshake is blamed on the target, unless the flow has an ANSWERED_* flag (see abi/flow.h). A DSR
- * target is never blamed, because its replies bypass this host.
+ * If the flow was in its TCP handshake, also counts a handshake timeout for the target. Flows with an ANSWERED_* flag
+ * (see abi/flow.h) are not counted. That includes all DSR flows, because this host cannot see their replies.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -203,20 +204,19 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read flow->seen after the flow's state, because track_close() writes it before the state. A flow that has
-	 * just closed could otherwise show an old timestamp and expire too early.
+	 * Read the state first and the timestamp second; track_close() writes them in the opposite order. Otherwise a
+	 * flow that has just closed could show an old timestamp and expire too early.
 	 *
-	 * Read it only once: record_free() compares this value with flow->seen, and keeps the flow if a packet has
-	 * arrived since.
+	 * Read the timestamp only once. record_free() uses this value to detect a packet that arrived in the meantime,
+	 * and then keeps the flow.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * Expire the half-open flow if it has timed out. With direct server return (DSR), Weir sees no replies,
-		 * so has_timed_out() uses the long idle timeout. If a DSR client has sent only a SYN, apply the shorter
-		 * SYN timeout.
+		 * has_timed_out() gives direct server return flows the long idle timeout, because Weir never sees their
+		 * replies. Expire such a flow sooner if its client has sent nothing but a SYN.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -248,14 +248,12 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe for a flow, if a probe is due and may_send is true. Returns whether a
- * probe was requested.
+ * Asks user space to send a TCP keepalive probe if one is due, and returns whether it asked. Only open and
+ * aborted flows (see deleted.h) are probed, until their endpoints answer or the retries run out.
  *
- * Only open flows and aborted flows (see deleted.h) are probed. Probing stops when the endpoints answer or the retry
- * limit is reached.
- *
- * If "mark" is true, probing restarts for an open flow that has been idle for a second. The command ORDER_PROBE_ALL
- * uses this.
+ * mark:     if true, first schedules new probes if the flow is open and has been idle for a second. This
+ *           implements the command ORDER_PROBE_ALL.
+ * may_send: if false, only updates the schedule, and requests no probe.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -274,8 +272,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Requests a TCP keepalive probe for the first flow in the bucket that needs one. The other flows wait for later scans,
- * which spreads the probes over time. If "mark" is true, also schedules new probes for the bucket's idle flows.
+ * Requests at most one TCP keepalive probe for the flows of a bucket. This limit spreads the probes over several scans.
+ * If "mark" is true, the bucket's idle flows are first marked as needing probes.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
@@ -294,8 +292,8 @@ __noinline int bucket_probe(__u32 index, bool mark)
 }
 
 /*
- * Applies the timeouts to the flows of a bucket. As a shortcut, an established flow is usually skipped if its timestamp
- * shows a recent packet.
+ * Checks each flow in a bucket for a timeout. To save time, skips established flows that have no flags and were
+ * recently active. This shortcut is disabled if the map "proxy_options" has entries.
  */
 __noinline int bucket_examine(__u32 number)
 {
@@ -315,8 +313,8 @@ __noinline int bucket_examine(__u32 number)
 		/*
 		 * Cap the flow's age at MAX_AGE, so that the age cannot wrap around.
 		 *
-		 * Both sides of the comparison include one extra second (hz). This prevents an unsigned underflow if
-		 * another CPU created the flow just after "now" was read.
+		 * Another CPU may have created the flow just after "now" was read, so now - created could underflow.
+		 * Adding one second (hz) to both sides prevents that.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

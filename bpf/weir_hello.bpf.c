@@ -64,10 +64,10 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Sends the error response for a packet that balance() could not forward.
+ * Rejects a packet that balance() could not forward, by sending an error to the client.
  *
- * If the packet is Weir's own SYN to a target (SNI routing), the client has already completed its handshake with Weir.
- * In that case, this function resets the client's connection.
+ * With SNI routing, the packet may be a SYN that Weir generated for the target. The client is then already connected to
+ * Weir, so its connection is reset.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -103,7 +103,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	return tc_refuse(context, scratch);
 }
 
-/* Builds the client-to-VIP lookup key of the flow in "entry". "packet" is a target's reply in that flow. */
+/* Builds the flow's lookup key for the client-to-VIP direction. "packet" supplies only the protocol. */
 static __always_inline void entry_request_key(struct flow_key *key, const struct flow_entry *entry,
 					      const struct packet *packet)
 {

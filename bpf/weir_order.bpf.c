@@ -111,8 +111,8 @@ __noinline bool order_run(__u32 index)
 		return true;
 	}
 	/*
-	 * ORDER_PUT stores a peer's flow, which is usually new. Scan the bucket's tags (short hashes) once: if none
-	 * matches, the later lookups can skip their search.
+	 * An optimization: the flow of an ORDER_PUT is usually not in the table yet. One scan of the bucket's hash tags
+	 * can prove that, and saves the later lookups.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);
@@ -125,8 +125,8 @@ __noinline bool order_run(__u32 index)
 _Static_assert(FLOW_ORDERS % PREFETCHED_ORDERS == 0, "the command list must consist of whole groups");
 
 /*
- * Returns the flow table position (a flow id) that a command's client address and port hash to. Returns NO_FLOW at the
- * end of the command list.
+ * Hashes the client address and port of the command at "index". Returns the resulting position in the flow table, as a
+ * flow id. Returns NO_FLOW at the end of the command list.
  */
 __noinline int order_locate(__u32 index)
 {
@@ -157,8 +157,8 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * FAMILY_V6 prefetches two adjacent positions. That also helps IPv4, where a new flow uses the
-		 * neighbouring position if its own is taken.
+		 * Pass FAMILY_V6 for all flows, in order to prefetch two adjacent records. An IPv6 flow occupies both.
+		 * A new IPv4 flow may use either one.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

@@ -13,8 +13,8 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 }
 
 /*
- * Runs the full pipeline for a packet that the fast path did not send. Drops the packet instead if "result" is an
- * error.
+ * Handles a packet that the fast path could not forward. If the fast path reported an error in "result", the packet is
+ * dropped. Otherwise the packet goes through the full pipeline.
  */
 static __always_inline int slow_path(struct xdp_md *context, enum fast_result result)
 {
@@ -89,9 +89,8 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * The variant of weir_xdp_local() for generic XDP. It must not declare multi-buffer support ("xdp.frags"). With that
- * declaration, the kernel copies each packet and loses the offset of the Ethernet header, which the TC program needs
- * (seen in Linux 6.18).
+ * Like weir_xdp_local(), but for generic XDP. Do not use SEC("xdp.frags") here. The kernel would copy each packet and
+ * lose its Ethernet header offset, which the TC program needs (seen in Linux 6.18).
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that describe the configuration and the host. User space writes these maps, unless a map's comment names
- * another writer. In user space, the Engine thread does the writing. See maps.h for the conventions.
+ * The maps that describe the configuration and the host. The Engine thread in user space writes them, unless a map's
+ * comment says otherwise. See maps.h for the conventions.
  */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H
@@ -192,10 +192,10 @@ struct {
 } settings SEC(".maps");
 
 /*
- * Gives direct access to the value in the map "settings". This saves a map lookup and a register, because a global
- * variable has a constant address.
+ * An alias for the only value in the map "settings". Using this global variable saves a map lookup and a register.
  *
- * Do not add other global variables: user space tells libbpf to use that map as the whole .bss section.
+ * The alias works because user space tells libbpf to use that map as the .bss section. So this must remain the only
+ * global variable.
  */
 struct settings settings_value;
 

@@ -77,8 +77,8 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * Each kind of report has its own rate limit, so a flood of one kind cannot suppress the others. This enum indexes the
- * rate limit maps, "budgets" and "omitted". It extends enum failure_kind with a value for packet traces.
+ * An index into the maps "budgets" and "omitted", which rate-limit reports. The first indices are the values of enum
+ * failure_kind. Each kind of report has its own limit, so that a flood of one kind cannot suppress the others.
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,
@@ -132,11 +132,10 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * A snapshot of the map "verdicts", which has one counter per enum reason. The tracer saves the low 32 bits of
-	 * each counter before the packet is handled. Afterwards, it finds the packet's reason by checking which counter
-	 * has changed.
+	 * The per-reason packet counters (low 32 bits), copied from the map "verdicts" before the packet is handled.
+	 * Afterwards, the counter that has changed shows what happened to the packet.
 	 *
-	 * "| 1" makes the array's length odd, so that the struct needs no padding.
+	 * "| 1" rounds the length up to an odd number, which avoids padding in the struct.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -154,8 +153,8 @@ enum choice_by {
 };
 
 /*
- * The input and output of the command "weir explain". The inputs are "name", "wildcard", "interface", and the client
- * and VIP fields of "ends". The BPF program weir_explain fills in all other fields.
+ * A "weir explain" query and its answer. User space sets "name", "wildcard", "interface", and the client and VIP in
+ * "ends". The BPF program weir_explain fills in the rest.
  */
 struct question {
 	struct flow_ends ends;

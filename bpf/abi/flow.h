@@ -35,7 +35,7 @@ enum flow_state {
 	 * packets, but treats it as half open, so it can be evicted. Ordinary half-open flows are evicted first.
 	 */
 	FLOW_GUEST = 12,
-	/* The target has sent a FIN on a flow that was in the state FLOW_GUEST. The flow can still be evicted. */
+	/* Like FLOW_GUEST, but the target has sent a FIN. The flow can still be evicted. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -149,7 +149,7 @@ struct flow {
 		 * mode/splice.h.
 		 */
 		__u32 sequence_offset;
-		/* For UDP, when Weir last checked that the flow's target is still usable. */
+		/* UDP only: the time of the last check that the flow's target is still usable. */
 		__u32 target_checked;
 		__u32 udp_timeout;     /* the idle timeout of a half-open UDP flow; 0: use the global timeout */
 		/*
@@ -160,14 +160,11 @@ struct flow {
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
-		/*
-		 * The state of the TCP keepalive probes, see flow/probe.h; 0 while the flow is half open. Weir also
-		 * probes flows that an operator has deleted, to get the sequence numbers for an RST.
-		 */
+		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
 		__u8 owner;
 		/*
-		 * The state of the TCP keepalive probes, see flow/probe.h. The field is 0 while the flow is half open.
-		 * It stays in use after an operator deletes the flow.
+		 * The state of the TCP keepalive probes, see flow/probe.h; 0 while the flow is half open. Weir also
+		 * probes flows that an operator has deleted.
 		 */
 		__u8 probes;
 	};
@@ -181,18 +178,16 @@ struct flow {
 	};
 	union {
 		/*
-		 * The packet and byte counts of an established flow. They are moved to the map "totals" before they can
+		 * In an established flow: the packet and byte counts. They are flushed to the map "totals" before they
 		 * overflow; see flow/totals.h.
 		 *
-		 * During the handshake, the PROXY protocol code uses this field instead. It stores the sequence number
-		 * of the client's first byte in the upper 32 bits.
+		 * During a handshake with the PROXY protocol: the upper 32 bits hold the sequence number of the
+		 * client's first byte.
 		 */
 		__u64 recent_totals;
 		/* In FLOW_SYN_SENT, the time of the client's SYN in microseconds, or 0 if it was not measured. */
 		__u32 syn_time;
-		/*
-		 * In FLOW_SYN_RECEIVED, the microseconds from the SYN to the SYN-ACK, or 0 if they were not measured.
-		 */
+		/* In FLOW_SYN_RECEIVED, the time from SYN to SYN-ACK in microseconds, or 0 if it was not measured. */
 		__u32 handshake;
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
@@ -235,14 +230,13 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_DIRECT 2
 /*
- * Set if the client has sent an RST during a full NAT handshake. Weir keeps the flow after the first such RST. The
- * target may still have an old connection on the same NAT port, and the RST may be meant for that connection. See
- * full_nat_outlives_reset() in mode/full_nat.h.
+ * Full NAT: the client has sent one RST during the handshake. Weir keeps the flow, because the RST may only be ending
+ * an old connection that the target still has on the same NAT port. See full_nat_outlives_reset() in mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
-#define ANSWERED_DELIVERED 32 /* SNI routing: so far, the target has acknowledged only the PROXY header */
+#define ANSWERED_DELIVERED 32 /* SNI routing: the target has acknowledged the PROXY header */
 
 /* Bits of flow.probes. */
 #define PROBES_LEFT 3	    /* a mask for the number of keepalive probes that may still be sent */
@@ -273,7 +267,7 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: the position is free */
-	__u16 lru_clock;	    /* the highest value in lru_stamp so far */
+	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
 	__u8 overflowed;	    /* nonzero if some flows did not fit into this bucket and were stored in the next bucket */
 	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
@@ -313,8 +307,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The source address that the target sees for the health check. It is an address of this host in the VIP's
-	 * family. This field is used only if the VIP and the target have different address families.
+	 * The health check's source address, as the target sees it. Used only for an IPv4 VIP with an IPv6 target, or
+	 * the reverse. With an IPv4 VIP, for example, it is one of this host's IPv4 addresses.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;
@@ -323,7 +317,7 @@ struct check {
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* another connection has reused the check's local port, so the check is over */
+	__u16 has_ended;  /* the health check is over: another connection now uses its local port */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 

@@ -146,15 +146,15 @@ struct hello {
 	__u16 replay_mss;
 	__u16 owed;	       /* the number of bytes acknowledged to the client, which must reach the target */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
-	__u16 earlier_target;  /* 1 + the target index of the previous flow from this client port; 0: none */
+	__u16 earlier_target;  /* the last target that served this client port, as index + 1; 0 if none */
 	__u8 way;
 	__u8 stage;
-	/* the result of parsing the ClientHello (enum hello_outcome); the SNI route lookup does not change it */
+	/* the ClientHello parser's result (enum hello_outcome); HELLO_ROUTED only means that it found a name */
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
-	 * Counts the attempts to run this connection's timeout handler. sni/tick.h triggers the handler by injecting an
-	 * empty segment, and tries again every second until the handler has run.
+	 * How many empty segments sni/tick.h has injected to trigger this connection's timeout handler. It injects one
+	 * per second until the handler runs.
 	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */
@@ -189,7 +189,7 @@ struct target_options {
 	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced this MSS */
-	__u32 mss_lowered; /* when "mss" was last lowered; earlier clients were offered a larger MSS */
+	__u32 mss_lowered; /* when the field "mss" last decreased, in jiffies */
 	__u32 declines_sack;
 	__u32 sack_seen;   /* when a target last refused SACK; declines_sack expires one day after this time */
 };

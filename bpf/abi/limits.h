@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The sizes of the maps that limit a configuration. Java reads them from the generated class MapLimits. */
+/* The capacities of the BPF maps that hold the configuration. Java reads them from the generated class MapLimits. */
 #ifndef WEIR_ABI_LIMITS_H
 #define WEIR_ABI_LIMITS_H
 
@@ -9,6 +9,6 @@
 #define WEIR_TARGETS 16384
 #define WEIR_SLOTS 4194304 /* the slots of all Maglev tables together */
 #define WEIR_SOURCES 256 /* the source addresses for NAT and tunnels */
-#define FAMILY_SOURCES 16 /* one listener's source addresses in each address family */
+#define FAMILY_SOURCES 16 /* the maximum number of source addresses per listener and address family */
 
 #endif

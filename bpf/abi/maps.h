@@ -166,13 +166,12 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * Timestamps, in jiffies, that are used when two VRRP masters have the same IP address; see two_masters.h. Writer: data
- * path. There are two kinds of entries:
+ * Decides which host answers ARP and neighbour discovery if two VRRP masters have the same IP address; see
+ * two_masters.h. Writer: data path. Each value is a time in jiffies:
  *
- * - A key without a MAC stores the time of another host's last announcement of the IP address (by ARP or neighbour
- *   discovery).
- * - A key with a neighbour's MAC stores the time of that neighbour's first request for the IP address after the
- *   announcement.
+ *   key                            value
+ *   IP address                     when the other master last announced the address
+ *   IP address + neighbour's MAC   when the neighbour first asked for the address after that announcement
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -234,7 +233,7 @@ struct {
 	__type(value, __u64);
 } events_lost SEC(".maps");
 
-/* Accessors for the maps that have one element. Unlike the others, settings_find() needs no NULL check. */
+/* The following functions access the single-element maps. All except settings_find() need a NULL check. */
 static __always_inline const struct settings *settings_find(void)
 {
 	return &settings_value;

@@ -41,18 +41,17 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * The ID of a proxy that used to listen on the interface, or 0. The data path looks up only the map entry with
-	 * proxy 0. The other entries exist so that user space can read them back after a restart.
+	 * Each such interface has one map entry with proxy 0, which the data path looks up. It also has an entry with
+	 * the ID of each proxy that used to listen there. User space reads those entries after a restart.
 	 */
 	__u32 proxy;
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * The interface index that means "any interface" in the map "local_macs".
+ * A wildcard interface index for the map "local_macs", which lists this host's MACs (including VRRP virtual MACs).
  *
- * That map lists this host's MACs, including VRRP virtual MACs. A key is a MAC followed by the low 16 bits of an
- * interface index. Each MAC is stored with its real index, and again with ANY_INTERFACE.
+ * Each MAC has two keys in that map: (MAC, low 16 bits of the interface index) and (MAC, ANY_INTERFACE).
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -66,12 +65,11 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements". The map is used while this host and another host are both VRRP master for the same
- * address (see two_masters.h). There are two kinds of keys:
+ * A key of the map "announcements", which is used while two hosts are VRRP master for the same address (see
+ * two_masters.h). The map stores the times of two kinds of events:
  *
- * - "mac" is zero: the other master has announced "address" on "interface".
- * - "mac" is a neighbour's MAC: this host has dropped that neighbour's ARP request or neighbour solicitation for
- *   "address".
+ * - The other master announced the address. In this key, "mac" is zero.
+ * - This host dropped an ARP or NDP request for the address. In this key, "mac" is the requester's MAC.
  */
 struct announcement_key {
 	struct own_address address;
@@ -134,16 +132,18 @@ struct settings {
 	 */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full. Weir then saves space in two ways:
+	 * Three quarters of max_flows. Weir saves space when the table gets this full:
 	 *
-	 * - If the total number of flows reaches this limit, new UDP and direct server return (DSR) flows get no
-	 *   permanent record. They are still forwarded, but their records can be evicted.
-	 * - If the number of TCP flows that use NAT reaches this limit, a flow expires early after its client's RST.
-	 *   Normally such a flow keeps its full timeout, because the RST may be forged.
+	 * - New UDP and direct server return flows are still forwarded, but can be evicted.
+	 * - A client's RST makes its flow expire early. RSTs can be forged, so this rule applies only if the
+	 *   table holds this many TCP NAT flows.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
-	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
+	/*
+	 * Nonzero if this node replicates its flows to peers. The data path then reports FINs and RSTs to user space
+	 * (EVENT_CLOSE_FLAGS).
+	 */
 	__u32 replicates;
 	/*
 	 * A 128-bit Bloom filter of all current and former VIPs and NAT source addresses, written by user space. The
@@ -152,9 +152,9 @@ struct settings {
 	 * The bits are inverted: 0 means "may be one of these addresses", and 1 means "certainly not".
 	 */
 	__u32 no_vips[4];
-	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
+	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
 	__u32 source_burst; /* the size of a client's token bucket */
-	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
+	__u32 target_rate; /* the limit on new connections per target and second, if SETTINGS_LIMIT_TARGETS is set */
 	__u32 target_burst;
 	/* Flow expiry is paused until this time; 0: not paused. User space pauses expiry to copy flows to new maps. */
 	__u32 expiry_paused_until;
@@ -254,7 +254,7 @@ struct event {
 	__u8 scales; /* the TCP window scales, encoded as in struct flow */
 	__u8 mode;
 	__be16 source_port;
-	__be32 source[4]; /* if source_port is set: the source address that the target sees */
+	__be32 source[4]; /* the NAT source address; valid only if source_port is nonzero */
 	struct tunnel tunnel;
 };
 WEIR_ASSERT_SIZE(struct event, 128);
@@ -277,8 +277,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The number of buckets in which the timer must still schedule keepalive probes. The command ORDER_PROBE_ALL
-	 * starts this countdown.
+	 * The command ORDER_PROBE_ALL makes the timer scan the whole flow table and schedule keepalive probes. This
+	 * field is the number of buckets left in that scan.
 	 */
 	__s64 unmarked;
 };

@@ -67,11 +67,11 @@ struct flow_order {
 	__be16 target_port;
 	__u8 protocol;
 	__u8 family;
-	__u32 age;     /* jiffies since the flow was confirmed (accepted as established) */
+	__u32 age;     /* jiffies since the flow became established */
 	__u32 idle;    /* jiffies since the flow's last packet */
 	__u8 owner;
 	__u8 proxy[3];
-	__u8 work;     /* enum order_work */
+	__u8 work;     /* the operation to perform (enum order_work) */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* the new owner, if the command reassigns a replica to another peer (ORDER_TURN) */
 	/* The next four fields are copies of the fields with the same names in struct flow. */
@@ -91,11 +91,11 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* copied from an SNI-routed flow; not limited to ORDER_ADOPT */
+		__u32 sequence_offset; /* flow.sequence_offset, for SNI routing; used by all commands */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;
-	struct tunnel tunnel; /* copied from flow.tunnel; used by all commands */
+	struct tunnel tunnel; /* a copy of flow.tunnel; valid for every command, not only ORDER_ADOPT */
 	__u64 packets[2]; /* indexed by enum direction */
 	__u64 bytes[2];
 };

@@ -35,7 +35,7 @@ WEIR_ASSERT_SIZE(struct load, 64);
 /* The key for an address prefix in an :allow or :deny list. The map's value is nonzero for :allow. */
 struct access_key {
 	__u32 prefix_length; /* ACCESS_BITS + the length of the address prefix */
-	__u32 list[2];	     /* identifies the list; equal to service.access_list */
+	__u32 list[2];	     /* the access list's hash, as stored in service.access_list */
 	__u32 family;
 	__be32 client[4];
 };

@@ -101,7 +101,7 @@
 	X(SOURCE_LIMITED, 31, DROPPED, WARN, "A client exceeds the per-source limit of :rate-limits.") \
 	/* The rate of new connections to the target exceeds :per-backend. */ \
 	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
-	/* The client has a loopback address, or is itself the only target. So no target can serve it. */ \
+	/* No target can answer: the client has a loopback address, or the only target is the client itself. */ \
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* \
 	 * The packet's connection was ended by an operator, or by the option :on-unhealthy or :on-idle. Both ends get \

@@ -46,13 +46,13 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
  */
 struct flow_entry {
 	struct flow flow;
-	/* The flow's addresses, 16 bytes each. They are always set here; the flow table has them only for IPv6. */
+	/* The flow's addresses, 16 bytes each. Unlike in the flow table, they are also filled in for IPv4 flows. */
 	struct flow_addresses addresses;
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * A bit mask of enum flow_state that speeds up lookups. If a state's bit is clear, no flow from this client
-	 * address and port is in that state, so the table need not be searched.
+	 * The states that flows from this client address and port may be in, as a bit mask of enum flow_state. A lookup
+	 * for any other state can skip the table search.
 	 */
 	__u16 states;
 	__u16 direction; /* the direction of the packet being looked up (enum direction) */
@@ -124,8 +124,8 @@ struct scratch {
 	__s32 id;
 	union {
 		/*
-		 * Why the packet is refused (enum reason). With STEP_RESELECT, Weir first looks for another target, and
-		 * uses this reason only if it finds none.
+		 * Why the packet is refused (enum reason). In STEP_RESELECT, the refusal takes effect only if Weir
+		 * finds no other target.
 		 */
 		__u16 reason;
 		/* Why the packet cannot be redirected straight to its next hop (enum reason). Valid in STEP_SEND. */

@@ -70,12 +70,13 @@ struct service {
 	__u32 group;
 	__u32 flags; /* enum service_flag */
 	__u32 retries;
-	__u32 access_list[2];	/* with SERVICE_ACCESS: identifies the :allow or :deny list by a hash of its prefixes */
+	__u32 access_list[2];	/* a hash that identifies the :allow or :deny list; valid if SERVICE_ACCESS is set */
 	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
-	__u16 source_counts[2]; /* the number of :source-addresses, [0] for IPv4 and [1] for IPv6; 0: automatic */
+	__u16 source_counts[2]; /* the number of NAT or tunnel source addresses (IPv4, IPv6); 0: Weir chooses */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
-	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
+	/* the :source-addresses (IPv4 half, then IPv6 half), as indices in the map "sources" */
+	__u8 sources[2 * FAMILY_SOURCES];
 	/*
 	 * The listener's first IPv4 VIP and first IPv6 VIP, as indices in the map "sources"; 0: none. Weir can use them
 	 * as NAT source addresses when it translates between IPv4 and IPv6.
@@ -90,7 +91,7 @@ WEIR_ASSERT_SIZE(struct service, 96);
  * families share one trie. The field "scope" keeps them apart: it is the proxy's ID * 2, plus 1 for IPv6.
  */
 struct route_key {
-	__u32 prefix_length; /* 32 (all of "scope") plus the prefix length of "source" */
+	__u32 prefix_length; /* in bits: 32 for "scope", plus the length of the client prefix */
 	__be32 scope;
 	__be32 source[4];
 };
@@ -116,10 +117,10 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* when the token bucket that limits ICMP errors will be full again, see select/limit.h */
+	__u64 full_at; /* the rate limit for ICMP errors: the time when its token bucket is full (select/limit.h) */
 	/*
-	 * The IP packet. An RST or ICMP error has at most 1,280 bytes, but the verifier does not know that. It assumes
-	 * up to ANSWER_LENGTHS bytes plus headers, so the array must be that large.
+	 * The IP packet, at most 1,280 bytes for an RST or ICMP error. The array is larger to satisfy the verifier,
+	 * which can only prove a limit of ANSWER_LENGTHS bytes plus headers.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };

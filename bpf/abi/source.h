@@ -16,9 +16,7 @@ enum source_number {
 /* The value of port_slot.flow while a port is reserved, but its flow is not yet in the flow table. */
 #define PORT_RESERVED 0xffffffffu
 
-/*
- * A source port that a flow uses or has used. The struct is read and written as one 64-bit word, see flow/port_index.h.
- */
+/* Maps a NAT source port to the flow that last used it. Accessed as one 64-bit word, see flow/port_index.h. */
 struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
@@ -38,8 +36,8 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Remembers a client that passed a SYN challenge (flow/syn_challenge.h). Holds a timestamp and a hash of the
-	 * client's address. This field is here only because the struct had spare room.
+	 * A timestamp and the hashed address of a client that passed a SYN challenge (flow/syn_challenge.h). This field
+	 * is unrelated to the port slots, and only uses the struct's spare bytes.
 	 */
 	__u32 proof;
 };
@@ -57,7 +55,7 @@ struct port_key {
 };
 WEIR_ASSERT_SIZE(struct port_key, 16);
 
-/* A candidate source address and port for a new flow, found by the search for a free NAT source port. */
+/* A candidate NAT source address and port for a new flow. */
 struct port_offer {
 	__be16 port;
 	__u8 source;
@@ -73,11 +71,8 @@ struct port_choice {
 	struct port_offer cheapest;
 	/* The port of the half-open flow that has been idle the longest. */
 	struct port_offer oldest;
-	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
-	/*
-	 * A per-CPU cache of the targets that have run out of NAT source ports during a SYN flood. Each entry holds a
-	 * target and a time; see flood_mark(). Unlike the other fields, this one persists between packets.
-	 */
+	__u32 half_open;	  /* The sequence number of the new flow's SYN. */
+	/* The sequence number of the new flow's SYN. */
 	__u32 sequence;
 	/*
 	 * The targets whose NAT source ports are exhausted by a SYN flood, as seen by this CPU. Each entry encodes a

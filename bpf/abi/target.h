@@ -8,8 +8,8 @@
 /* clang-format off */
 
 /*
- * hop.interface holds an interface index, combined with these flags. If either flag is set, XDP cannot send to the hop,
- * and the TC program must do it.
+ * The top two bits of hop.interface are flags, and the other bits hold the interface index. If a flag is set, XDP must
+ * leave the packet to the TC program.
  */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
 /* The hop's MAC is unknown, so the kernel must resolve it. The hop is looked up again for the next packet. */
@@ -93,13 +93,11 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	/*
-	 * The current number of established and closing flows. Unlike load.active, this count includes closing flows.
-	 */
+	/* The current number of established and closing flows. (load.active omits the closing ones.) */
 	__s64 active;
 	/*
-	 * The current number of half-open flows. It includes flows that completed their handshake but could not become
-	 * established, because the flow table was full.
+	 * The current number of half-open flows. If the flow table is full, a flow can stay in this count even after
+	 * its handshake is complete.
 	 */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Checks the limits on the number of confirmed flows, and whether flow expiry is paused. */
+/* Helpers that tell whether the flow table is full, and whether flow expiry is paused. */
 #ifndef WEIR_FLOW_CAPACITY_H
 #define WEIR_FLOW_CAPACITY_H
 
@@ -31,7 +31,7 @@ static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, c
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
-/* Adds "by" to the count of this node's own flows. A flow is counted from when it is established until it is freed. */
+/* Adjusts the number of flows that this node owns. An established flow stays in this count until it is freed. */
 static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)

@@ -54,23 +54,21 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * Counts the flows from this client address and port that cannot be evicted. The count is approximate, because
-	 * only hashes are compared. check_conflicts() uses it to enforce the limit UDP_FLOWS_OF_PORT.
+	 * How many unevictable flows this client address and port already has; the limit is UDP_FLOWS_OF_PORT. Hash
+	 * collisions can make the count too high.
 	 */
 	__u32 unevictable;
 	/*
-	 * If the result is CONFIRM_AFTER_CLEANUP, these two fields identify the record to remove. They hold its first 8
-	 * bytes and its id.
+	 * The flow record to remove if the result is CONFIRM_AFTER_CLEANUP. "obsolete" is the record's id, and
+	 * "obsolete_word" is a copy of its first 8 bytes.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
 /*
- * Before the flow in "entry" becomes established, checks it for a conflict with the record bucket->flows[way]. Returns
- * CONFIRM_DONE if there is no conflict.
- *
- * "word" holds the first 8 bytes of that record.
+ * Checks whether the record bucket->flows[way] prevents "entry" from becoming established. Returns CONFIRM_DONE if
+ * there is no conflict. "word" holds the record's first 8 bytes.
  */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
@@ -184,8 +182,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * Skip the conflict check if no other flow has this client address and port. entry_scan_tags() signals that
-	 * case by setting entry->states to HALF_OPEN.
+	 * entry_scan_tags() sets entry->states to HALF_OPEN if no other flow has this client address and port. In that
+	 * case, there can be no conflict.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -203,11 +201,11 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * If the flow was taken over from a peer, start keepalive probes. Otherwise reset the start time of a TCP flow
-	 * to now, the end of its handshake.
-	 *
-	 * Do not reset the start time of a UDP flow. Session persistence follows a client's newest flow, so an old flow
-	 * must not look new.
+	 * There are three cases:
+	 * - A flow that was taken over from a peer gets keepalive probes.
+	 * - A new TCP flow counts its age from now, the end of the handshake.
+	 * - A UDP flow keeps its start time. Session persistence follows a client's newest flow, so an old flow
+	 *   must not look new.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -260,15 +258,15 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Tries to mark a flow as established because one of its packets has arrived, and updates the statistics. The attempt
- * can fail in these ways:
+ * Marks a flow as established when one of its packets arrives, and updates the statistics.
  *
- * - CONFIRM_TABLE_FULL: there is no room for another established flow. The flow is still forwarded, but in the state
- *   FLOW_GUEST, in which it can be evicted.
- * - CONFIRM_REPLY_TAKEN: the target's replies would also match another flow. This flow stays half open, and a later
- *   packet tries again.
+ * Returns CONFIRM_TABLE_FULL if the limit of established flows is reached. The flow then becomes a FLOW_GUEST:
+ * Weir still forwards it, but may evict it.
  *
- * If the flow is a replica of a peer's flow, it simply remains a replica in both cases.
+ * Returns CONFIRM_REPLY_TAKEN if another flow has the same reply addresses and ports. The flow then stays half
+ * open, and a later packet tries again.
+ *
+ * After either failure, a replica of a peer's flow keeps its state.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

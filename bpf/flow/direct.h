@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tracks direct connections. A direct connection is routed through this host to a target's own address instead of a
- * VIP. (This is unrelated to direct server return.)
+ * Tracks direct connections: TCP connections that are routed through this host to a target's own address,
+ * without a VIP. (This is unrelated to direct server return.)
  *
- * A client may use the same source port for a direct connection and for a connection to a VIP. The target's replies
- * then have the same addresses and ports in both connections. To tell the replies apart, the TC program records each
- * direct connection when it sees a packet from the client. The records prevent two mistakes:
+ * Suppose that a client connects from port 5000 to a target, and also from port 5000 to the VIP. If Weir picks
+ * the same target, the replies of both connections have the same addresses and ports. To tell them apart, the
+ * TC program records each direct connection when it sees a packet from the client.
  *
- * 1. Resetting a direct connection. Suppose that Weir forwards a SYN, and the target still has an old connection from
- *    the same client port. The target answers with a bare ACK. Normally the old connection is in TIME-WAIT, and Weir
- *    forwards the ACK. The client answers with an RST, which removes the old connection (RFC 9293 section 3.5.1). But
- *    if the old connection is a direct one, it may still be in use, and the RST would break it. In that case, Weir
- *    sends the client's next SYN to another target instead.
- * 2. Translating a direct connection. Its SYN-ACK may match a flow that is left over from a connection to the VIP. Weir
- *    must forward this SYN-ACK unchanged.
+ * If the connection to the VIP came first, its flow may still be in the table. The direct connection's SYN-ACK
+ * then matches that flow. The record tells Weir not to translate this SYN-ACK.
  *
- * Some direct connections have no record, so a connection to the VIP from the same port can reset them:
- * - connections whose client packets bypass this host;
- * - connections that have been idle since before Weir started;
- * - the least recently used connections, if the map is full.
+ * If the direct connection came first, the record prevents this sequence:
+ * 1. Weir forwards the client's SYN from the VIP to the target.
+ * 2. The target already has a connection from port 5000, so it answers with a bare ACK.
+ * 3. Weir forwards the ACK, and the client answers with an RST (RFC 9293 section 3.5.1).
+ * Normally that RST just clears an old socket in TIME-WAIT. Here it would break the direct connection, so Weir
+ * sends the client's next SYN to another target instead.
  *
- * UDP is not tracked at all, because its replies cannot be told apart.
+ * A direct connection has no record, and can still be reset, in these cases:
+ * - The client's packets bypass this host.
+ * - The connection has been idle since before Weir started.
+ * - The LRU map was full and has evicted the record.
  *
- * An operator can avoid all of these conflicts by giving the client two source ports. For TCP, it also helps to route
- * both connections through Weir.
+ * UDP is not tracked, because its replies cannot be told apart.
+ *
+ * To avoid all of these conflicts, the client should use two different source ports. For TCP, it also helps to
+ * route both connections through Weir.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H
@@ -99,8 +101,8 @@ __noinline int direct_note(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Whether a target's packet is addressed to a socket on this host. This needs a socket lookup, because the map
- * "direct_connections" is filled at ingress and so misses locally opened connections.
+ * Whether a target's packet is addressed to a socket on this host. The map "direct_connections" cannot answer this,
+ * because it does not record connections that this host opens.
  */
 static __always_inline bool is_for_own_socket(hook_context *context, const struct packet *packet, struct flow_key *copy)
 {
@@ -162,10 +164,11 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a target's packet belongs to a connection that bypasses the VIP, even though it matches a deleted flow.
+ * Called when a target's packet matches a deleted flow. Returns true if the packet really belongs to a direct
+ * connection, which bypasses the VIP.
  *
- * is_direct_reply() assumes that data packets belong to such a connection. That would be wrong here, because the target
- * may still be sending data on the deleted flow.
+ * Unlike is_direct_reply(), this function does not take a payload as proof of a direct connection. The target may still
+ * be sending data on the deleted flow.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

@@ -54,10 +54,10 @@ __noinline int entry_locate_by_target(struct flow_entry *entry)
 }
 
 /*
- * Scans the hash tags in the entry's bucket, and caches the result in entry->states and entry->id. With this cache,
- * later lookups for the same packet can skip searching the bucket in two common cases:
- * - The client has no flow record, as is usual for a SYN.
- * - The client has only one record, which is half open, as is usual during the rest of the handshake.
+ * Speeds up later lookups for this packet, by scanning the bucket's hash tags once. The result is cached in
+ * entry->states and entry->id. It saves a search in two common cases:
+ * - A SYN: the client has no flow record yet.
+ * - The rest of the handshake: the client has a single, half-open record.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the position ("way") in a bucket of the flow table for a new record. In order of preference:
- * 1. a free position
- * 2. the least recently used half-open flow, which is evicted
- * 3. a FLOW_GUEST flow (a real connection that stayed half open because the table was full), which is evicted
+ * Finds room for a new record in a bucket of the flow table. A position in a bucket is called a "way".
+ * 1. Use a free position if there is one.
+ * 2. Otherwise, evict the least recently used half-open flow.
+ * 3. As a last resort, evict a FLOW_GUEST flow. This is a real connection that arrived while the table was full.
  *
- * Confirmed flows and replicas of peers' flows are never evicted. The position is chosen without the bucket's lock, and
- * checked again under the lock.
+ * Confirmed flows and replicas of peers' flows are never evicted. The search runs without the bucket's lock, so
+ * its result is checked again under the lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
@@ -14,13 +14,13 @@
 #include "flow/table.h"
 
 /*
- * The highest LRU stamp of an ordinary half-open flow. Each position in a bucket has a 16-bit stamp, and a higher stamp
- * means more recent use. A free position has the stamp 0. The position with the lowest stamp is reused first.
+ * Each slot of a bucket has a 16-bit LRU stamp: 0 if the slot is free, and higher the more recently it was used. The
+ * slot with the lowest stamp is reused first. Ordinary half-open flows get stamps up to LRU_MAX.
  */
 #define LRU_MAX 0x7ffe
 /*
- * This bit raises the LRU stamp of a FLOW_GUEST flow, so that ordinary half-open flows are evicted first. FLOW_GUEST
- * marks a valid connection that could not become established because the flow table was full.
+ * If the flow table is full, a valid connection cannot become established, and gets the state FLOW_GUEST. Weir sets
+ * this high bit in the LRU stamp of such a flow, so that it is evicted after ordinary half-open flows.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
@@ -117,8 +117,8 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 }
 
 /*
- * A position for a new record. Any later insert into the bucket invalidates it. To detect that, "inserts" saves the
- * bucket's insert counter.
+ * The position that was chosen for a new flow record. "inserts" is the bucket's insert counter at that time. If the
+ * counter has changed since, the position may be taken and must not be used.
  */
 struct vacancy {
 	__u32 id;
@@ -134,7 +134,9 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 
 	if (!entry || !bucket || !vacancy)
 		return false;
-	/* Read the insert count before the records, so that a concurrent insertion is detected; see bucket_put(). */
+	/*
+	 * Read the insertion counter first. record_put() uses it to detect that another CPU has inserted a flow since.
+	 */
 	inserts = READ_ONCE(bucket->inserts);
 	way = bucket_choose_way(load_after(inserts, bucket), entry);
 	if (way < 0) {
@@ -175,8 +177,8 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
  * Other CPUs read without the lock, so the order of the writes matters:
  * 1. Write all of the record except its first 8 bytes.
  * 2. Write the first 8 bytes, which makes the record visible.
- * 3. Increment bucket->inserts. If this came earlier, another CPU could see the new count while the position still
- *    looks free, and overwrite the record.
+ * 3. Increment bucket->inserts. Another CPU may have chosen the same free position before step 2. The changed
+ *    counter tells that CPU not to overwrite the record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -101,8 +101,8 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts and reports a failed connection, unless it was already counted. "attempt" identifies the connection: the value
- * must be the same for all of its packets, and must differ for the next connection from the same port.
+ * Counts and reports a failed connection once. "attempt" distinguishes successive connections from the same client
+ * port. Pass the same value for all packets of one connection.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)

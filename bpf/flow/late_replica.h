@@ -21,13 +21,13 @@
 #include "flow/table.h"
 #include "packet/hash.h"
 
-#define MARKS_PER_CONNECTION 4 /* how many map slots are tried for a connection's timestamp */
+#define MARKS_PER_CONNECTION 4 /* the number of hash table slots that first_packet_mark() searches */
 
 /*
- * Returns the entry that records when this unknown connection was first seen. Creates the entry if there is none.
+ * Finds or creates the entry that holds the time of a connection's first packet. Returns NULL if no slot is free.
  *
- * The entries are stored in the map "failure_marks", which is shared with other code. The connection's hash selects
- * four possible slots. Returns NULL if other connections have taken all four slots within the last second.
+ * This code borrows slots from the map "failure_marks". It tries four slots, chosen by the connection's hash. A slot is
+ * free once its entry is a second old.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {

@@ -118,16 +118,18 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * No flow was found. Clear the result that entry_scan_tags() cached in entry->states. Another CPU may have
-	 * changed the bucket since that scan, so later lookups must not rely on it.
+	 * Make the next lookup search the bucket again. The result that entry_scan_tags() cached may be stale, because
+	 * another CPU can change the bucket.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
 }
 
 /*
- * Finds a flow that matches the lookup key in "entry". The flow's state must be in the bit mask "states". Returns the
- * flow's id, or NO_FLOW. DIRECTION_FORWARD matches by client and VIP, and DIRECTION_REPLY matches by client and target.
+ * Looks up the flow described by "entry", and returns its id or NO_FLOW. "states" is a bit mask of the acceptable
+ * states.
+ *
+ * The lookup key is (client, VIP) for DIRECTION_FORWARD, and (client, target) for DIRECTION_REPLY.
  */
 static __always_inline int flow_find(struct flow_entry *entry, enum direction direction, __u32 states)
 {
@@ -154,7 +156,7 @@ struct short_key {
 /* A record that the fast path has found. The record may be in any state. */
 struct found_flow {
 	struct flow *flow;
-	__u64 word; /* a snapshot of the record's client, state and flags, taken before reading its other fields */
+	__u64 word; /* a copy of the record's first 8 bytes (client, state, flags), read before the other fields */
 	__u32 id;
 };
 
@@ -187,10 +189,11 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
 }
 
 /*
- * Looks for a flow at its hashed position in the bucket, and at the neighbouring position. Most flows are there. Only
- * 32 bits of each address are compared, so for IPv6 the caller must compare the full addresses.
+ * A fast lookup that checks only two positions in the bucket: the one that the hash selects, and its neighbour. Most
+ * flows are in one of them.
  *
- * "expected" says whether to try the positions of an IPv4 or an IPv6 record; see record_family().
+ * An IPv6 record is twice as large as an IPv4 record, so the positions depend on the family, "expected"; see
+ * record_family(). For IPv6, the caller must verify a match, because only 32 bits of each address are compared.
  */
 static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
 					      const struct flow_home *home, const struct short_key *key,
@@ -204,8 +207,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Try the neighbouring position. If that fails too, flow_find_by_tag() must search the bucket. This happens
-	 * more often with IPv6, so prefetch the bucket for IPv6.
+	 * Try the neighbouring position. IPv6 lookups miss there more often than IPv4 lookups, so prefetch the bucket
+	 * for the fallback, flow_find_by_tag().
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
@@ -215,11 +218,10 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 }
 
 /*
- * Searches one bucket for a flow by its tag (a 16-bit hash), after flow_find_quickly() has failed. Returns the flow's
- * id or NO_FLOW. The key is passed as the two fields of struct short_key.
+ * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. Call this if flow_find_quickly() has failed.
  *
- * For speed, only the first two records with this tag are checked. The search can therefore miss the flow, or return an
- * old record of the same client. If it finds no record in the right state, the caller must use flow_find().
+ * For speed, it checks only the first two records whose tag (a 16-bit hash) matches. So it can miss the flow, or return
+ * an old flow of the same client. The caller must check the flow's state, and fall back to flow_find().
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

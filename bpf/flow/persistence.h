@@ -13,12 +13,12 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* extra lifetime, so that an entry lasts until the next flow scan renews it */
+#define LEASE_SECONDS 6 /* extends a persistence entry's lifetime until the next flow table scan renews it */
 /*
- * The flow table scan covers at least this many buckets per second.
+ * The minimum speed of the flow table scan, in buckets per second.
  *
- * Weir uses this rate to estimate how long a scan takes. It adds that time to the lifetime of each session persistence
- * entry, so that the entry lasts until the next scan renews it.
+ * A session persistence entry must live until the next scan renews it. So Weir estimates the scan's duration from this
+ * speed, and extends the entry's lifetime by that much.
  */
 #define LEASE_BUCKETS 50000
 
@@ -69,12 +69,12 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Renew the client's persistence entry instead of replacing it, if any of these is true:
+		 * Only extend the lifetime of the client's persistence entry in these cases:
 		 *
-		 * - The entry already points to this flow's server and port.
-		 * - Only the port differs, and the flow is not newer than the entry.
-		 * - An operator cleared the entry (family 0) after the flow began. The entry is then a
-		 *   tombstone. If it expired before the flow, the next scan would restore the old server.
+		 * - The entry already names this flow's server and port.
+		 * - The entry names another port of this server, and is at least as new as the flow.
+		 * - The entry is a tombstone (family 0): an operator cleared it after the flow began. The
+		 *   tombstone must outlive the flow, or the flow would bind the client to its server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

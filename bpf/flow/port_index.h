@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Maps source NAT ports to flows. Full NAT replaces the client's address and port, so a target's reply contains
- * neither. This index finds the reply's flow by the translated source port instead.
+ * An index that finds a flow by its NAT source port. Full NAT needs it for replies, which contain neither the client's
+ * address nor the client's port.
  *
  * A hash of the target, the source address and the source port selects a set of slots. Each slot points to a flow
- * record. Slots can be stale, so a slot counts as taken only while its record still has that port. As a result, the
- * index needs no update when a flow ends, a slot cannot leak, and a stale slot cannot lead to the wrong connection.
+ * record. Slots are not cleared when a flow ends. Instead, each lookup checks that the record still uses the port, and
+ * otherwise treats the slot as free. So a stale slot can neither leak nor match the wrong connection.
  *
- * Slots are taken without a lock. A CPU reads the set's reservation counter, searches the set, reserves a slot, and
- * increments the counter. If the counter has changed in the meantime, the CPU releases its slot again, because another
- * CPU may have reserved the same port.
+ * Each set has a reservation counter instead of a lock. A CPU reads the counter, searches the set, reserves a slot, and
+ * increments the counter. If the counter has changed in between, the CPU releases its slot, because another CPU may
+ * have reserved the same port.
  */
 #ifndef WEIR_FLOW_PORT_INDEX_H
 #define WEIR_FLOW_PORT_INDEX_H
@@ -102,8 +102,8 @@ static __always_inline bool has_source(const struct flow *flow, const __be32 *vi
 }
 
 /*
- * Hashes a key to a slot in the table of NAT source ports, and returns the slot's position. The high bits of a position
- * select the bucket (struct port_set). The low SLOT_BITS bits select the slot in that bucket.
+ * Hashes a key to a position in the table of NAT source ports. The result is (bucket << SLOT_BITS | slot). A bucket is
+ * a struct port_set.
  */
 static __always_inline __u32 port_home(const struct settings *settings, const struct port_key *key)
 {
@@ -177,12 +177,12 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Returns the position of the index slot for the key's source port, or NO_SLOT. Several slots may contain this port
- * number. In order of preference, the result is:
+ * Looks up a NAT source port in the port index. Returns the position of its slot, or NO_SLOT. If several slots
+ * have this port number, the order of preference is:
  *
- * 1. the slot of the flow that matches the whole key, even if that flow has just ended;
- * 2. a slot that a CPU has reserved for a flow that it is still creating;
- * 3. a slot whose flow is gone. Such a slot is vacant, but it keeps the port number and its TIME-WAIT information.
+ * 1. A slot whose flow matches the whole key. That flow may have just ended.
+ * 2. A slot that is reserved for a new flow.
+ * 3. A vacant slot, which still has the port's TIME-WAIT information.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -251,8 +251,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". A vacant slot whose port is still in TIME-WAIT is the
- * last choice, because reusing the slot would erase its TIME-WAIT timestamp.
+ * Finds a free slot in the set, starting at position "home". Avoids slots whose port is in TIME-WAIT if possible,
+ * because overwriting such a slot loses its TIME-WAIT timestamp.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
@@ -273,9 +273,10 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves a slot for a port by compare-and-swap. Returns the slot's position, or NO_SLOT if another CPU won the race.
+ * Reserves a slot for a port by compare-and-swap, and returns the slot's position.
  *
- * The caller passes the values that it last read: the slot in "before", and set->reservations in "reservations".
+ * "before" and "reservations" are the caller's snapshots of the slot and of set->reservations. Returns NO_SLOT if
+ * another CPU has changed either one.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -325,11 +326,10 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * The fast path for reserving a NAT source port. Returns the position of the reserved slot, or NO_SLOT if the caller
- * must fall back to port_reserve().
+ * Tries to reserve a NAT source port quickly, without comparing addresses. This works in two cases: no slot in the hash
+ * bucket has this port number, or exactly one slot has it and that slot is free again.
  *
- * For speed, it compares only port numbers and ignores addresses. So it gives up if the port already appears in the
- * hash bucket. The exception is a single stale slot of an ended flow, which it reuses.
+ * Returns the position of the reserved slot. On NO_SLOT, the caller must fall back to port_reserve().
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {
@@ -371,7 +371,7 @@ static __always_inline void slot_publish(struct port_set *set, __u32 position, i
 	__sync_lock_test_and_set(&slot_in(set, position)->word, published.word);
 }
 
-/* Like slot_publish(), but looks up the slot's set. */
+/* Stores a flow's id in the reserved slot at this position. If id is NO_FLOW, releases the slot instead. */
 static __always_inline void port_publish(__u32 position, int id)
 {
 	struct port_set *set = port_set_of(position);
@@ -380,7 +380,7 @@ static __always_inline void port_publish(__u32 position, int id)
 		slot_publish(set, position, id);
 }
 
-/* The slot at a position that port_search() has returned; all zeros for NO_SLOT. */
+/* Reads a slot of the NAT port index. "position" comes from port_search(). Returns a zeroed slot for NO_SLOT. */
 static __always_inline struct port_slot slot_at(int position)
 {
 	struct port_set *set = position < 0 ? NULL : port_set_of(position);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keepalive probes detect TCP flows that have closed without this node's knowledge. A FIN or RST may go through a peer
- * that cannot report it, because the peer dies or the cluster is partitioned. Without probes, the flow would then count
- * as an open connection of its target for hours.
+ * Keepalive probes detect TCP connections whose FIN or RST this node has missed. For example, the FIN went through a
+ * peer, and the peer died or was cut off before it could report the FIN. Without probes, the connection would count as
+ * open for hours.
  *
- * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
- * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
- * with an RST, which closes the flow like any other RST.
+ * flow.probes marks the flows to probe. When a marked flow is idle, Weir sends an empty segment to the client and to
+ * the target. An endpoint that has closed its socket answers with an RST, which closes the flow. User space sends the
+ * probes for the expiry timer, because a BPF timer cannot send packets.
  *
  * In direct server return, only the client is probed. If the client's firewall drops the probes, a closed flow counts
  * as open until its idle timeout.
@@ -61,10 +61,10 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks user space for a keepalive probe if one is due, and returns whether it did.
+ * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested.
  *
- * Probes are due after 1, 2 and 3 seconds of idle time. The spacing prevents a burst, because the expiry timer may call
- * this many times a second.
+ * Probes are due after 1, 2 and 3 seconds of idle time. Without these delays they would go out in a burst, because the
+ * expiry timer can visit a flow several times per second.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

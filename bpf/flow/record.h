@@ -69,9 +69,10 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a flow of a :per-datagram listener. The hash of such a flow includes its target, so the
- * caller must set the target in the entry. This function overwrites the entry's hash, so do not reuse the entry to
- * look up other kinds of flows.
+ * Like record_read(), but for a :per-datagram listener. Set the entry's target first, because the target is part of the
+ * hash key of these flows.
+ *
+ * The call changes the hash stored in the entry. Afterwards, the entry cannot be used to look up ordinary flows.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -112,8 +113,8 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") to the table at position entry->id. The record there must still be the
- * same flow, and its state must be in the bit mask "states". Otherwise nothing is written, and the result is false.
+ * Writes a modified copy of a flow back to its table slot, entry->id. Returns false without writing if the slot now
+ * holds another flow, or if the stored flow's state is not in the bit mask "states".
  */
 __noinline bool record_store(struct flow_entry *entry, __u32 states)
 {
@@ -167,7 +168,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* leave entry->id unchanged, because track_close_after_race() needs it */
+		return false; /* keep the old entry->id: track_close_after_race() uses it to find the flow */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -180,8 +181,8 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 }
 
 /*
- * Looks up an unconfirmed flow by the entry's client and VIP, and frees it. The flow's state must be in the mask
- * "states". Returns false if there is no such flow.
+ * Frees the unconfirmed flow that has the same client and VIP as "entry". "states" is a bit mask of the flow states to
+ * search. Returns false if no flow matches.
  */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
@@ -190,8 +191,10 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a flow record and returns flow.owner (for a replica, the peer's index). Does nothing and returns -1 if the
- * record has changed: its first 8 bytes must still equal "word", and its timestamp must still equal "seen".
+ * Frees a flow record, unless it has changed since the caller read it. The caller passes the values that it read: the
+ * record's first 8 bytes in "word", and its timestamp in "seen".
+ *
+ * Returns flow.owner, which identifies the peer that owns a replicated flow. Returns -1 if nothing was freed.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -246,10 +249,9 @@ static __always_inline void count_victim(__u32 victim)
 }
 
 /*
- * Stores the entry at position "id", evicting any flow there.
+ * Stores the entry at position "id", evicting any flow there. Returns false if it loses a race with another CPU.
  *
- * Returns false if another CPU has inserted a flow meanwhile. To detect this, the caller passes the earlier value of
- * bucket->inserts.
+ * "inserts" is the value that bucket->inserts had when the caller chose the position.
  */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
@@ -285,8 +287,10 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Returns the bucket that the entry hashes to, and stores the bucket's insert count in *inserts. Returns NULL if a flow
- * with the same client address and port may already exist.
+ * Returns the hash bucket for a new flow. Returns NULL if the table may already have a flow from this client address
+ * and port.
+ *
+ * Sets *inserts to the bucket's insertion counter, which lets the caller detect a race with another CPU.
  */
 static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {
@@ -357,12 +361,12 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the states that record_insert() searches when it checks for a duplicate flow.
+ * Returns the states in which an existing flow counts as a duplicate of a new flow.
  *
- * TCP searches only half-open flows, because a new SYN may reuse the addresses and ports of a confirmed flow.
+ * For TCP, a confirmed flow is not a duplicate, because a new connection may reuse its addresses and ports.
  *
- * UDP also searches confirmed flows, because another CPU may have just created and confirmed this same flow. A
- * duplicate could get a different target or source port.
+ * For UDP it is, because another CPU may have just created and confirmed the same flow. A second record could get a
+ * different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

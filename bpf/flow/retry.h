@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Implements :retries. Weir sends a client's SYN to another target if the first target refuses the connection, or has
- * not answered when the client retransmits the SYN. With session persistence, a silent target gets more time; see
- * is_retry_due().
+ * Implements :retries. Weir sends a client's SYN to another target in two cases:
  *
- * In state FLOW_SYN_SENT, flow.retries has three fields. The highest four bits count the retries that are left. Two
- * fields of 14 bits hold the last two targets that were tried.
+ * 1. The target refuses the connection. output/retry.h replaces the refusal packet with a cached copy of the
+ *    SYN, and reinjects it. If no copy is cached, Weir waits for the client to retransmit. The client sees a
+ *    refusal only if the last target refuses too.
+ * 2. The client retransmits the SYN before the target has answered. With session persistence, Weir waits
+ *    longer; see is_retry_due(). With SNI routes, an ICMP error counts as no answer.
  *
- * The client does not see a target's refusal. output/retry.h overwrites the refusal packet with a cached copy of the
- * client's SYN, and reinjects that SYN for the retry. If the SYN is no longer in the cache, the retry happens when the
- * client retransmits.
+ * Weir never retries a connection that a target has accepted.
  *
- * A connection that the target has accepted is never retried. If the last target refuses too, the client gets that
- * refusal. With SNI routes, an ICMP error is treated as no answer.
+ * In state FLOW_SYN_SENT, flow.retries holds the number of retries left (top 4 bits) and the last two targets
+ * tried (14 bits each).
  */
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
@@ -53,12 +52,11 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 }
 
 /*
- * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
- * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
+ * Whether to send a retransmitted SYN to another target, because the current target has refused it or has been silent
+ * for 0.5 s.
  *
- * With session persistence, the first target gets 1.5 seconds to answer. The client's first retransmission comes after
- * one second, so it still goes to that target. Without the extra time, a single lost packet (for example during a
- * failover) would move the client away from the target that has its session.
+ * With session persistence, one lost packet (for example in a failover) should not move a client away from its session.
+ * So the first target gets 1.5 s, which covers the client's first retransmission after 1 s.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
@@ -68,8 +66,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	/*
 	 * A target normally gets 0.5 s to answer. With session persistence, the first target gets 1.5 s.
 	 *
-	 * The longer wait delays the retry until the client's third SYN, which arrives up to 3 s after the first. The
-	 * flow must still exist then, so the longer wait requires a SYN timeout above 3 s.
+	 * Weir notices a timeout only when the client retransmits its SYN. For the 1.5 s timeout, that can be 3 s after
+	 * the first SYN. So use 1.5 s only if half-open flows live longer than 3 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
@@ -95,8 +93,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the checksum seed for a flow's entry in the SYN cache. Each flow has its own seed, so the checksum fails if
- * another flow has overwritten the entry. The checksum also fails if two CPUs wrote the entry at once.
+ * Returns a flow-specific initial value for the checksum of a saved SYN. The checksum detects that another flow has
+ * overwritten the saved SYN, or that two CPUs wrote it at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

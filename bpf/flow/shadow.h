@@ -67,7 +67,7 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	return true;
 }
 
-/* Returns false if the client certainly has no shadow (a replica of a peer's flow). This is cheaper than a lookup. */
+/* A cheap test before looking up a shadow (a replica of a peer's flow). False means that the lookup can be skipped. */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {
 	const struct shadow_state *state = entry->states & SHADOWED ? shadow_state_find() : NULL;

@@ -165,9 +165,10 @@ static __always_inline void entry_apply(struct flow_entry *entry, enum flow_even
 }
 
 /*
- * Whether a flow counts as an open connection. "word" holds the flow's state and flags. An idle TCP connection still
- * counts as open. This definition applies to connection limits, draining and all counts that users see. The Java method
- * StoredFlow.isOpen() implements the same rule.
+ * Whether a flow counts as an open connection for connection limits, draining and statistics. An idle TCP connection
+ * (FLOW_SILENT) is still open. Keep this function in sync with StoredFlow.isOpen() in Java.
+ *
+ * The parameter "word" holds the flow's state and flags.
  */
 static __always_inline bool is_open(const struct flow *flow, __u64 word)
 {
@@ -199,11 +200,10 @@ static __always_inline int ports_held(const struct flow *flow, __u8 state)
 }
 
 /*
- * Updates the counters and notifies user space after a confirmed flow has changed. open_delta is the new value of
- * is_open() minus the old one.
+ * Updates the counters and notifies user space when a confirmed flow changes. open_delta is the change in the number of
+ * open connections: -1, 0 or +1 (see is_open()).
  *
- * UDP has no FIN, so a UDP flow is reported as closed when it exceeds its idle timeout. If its traffic resumes, it is
- * reported as a new flow.
+ * UDP has no FIN, so an idle timeout is reported as a close. If traffic resumes, a new flow is reported.
  */
 static __always_inline void account_change(__u32 id, struct flow *flow, __u8 from, __u8 to, int open_delta,
 					   bool is_reported)
@@ -252,7 +252,7 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		/* Without these barriers, the compiler precomputes a result for each event, which wastes BPF stack. */
+		/* These barriers save BPF stack: they stop the compiler from precomputing values before the loop. */
 		barrier_var(event);
 		barrier_var(added);
 		current = flow_word(flow);
@@ -308,8 +308,8 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 }
 
 /*
- * Ends a confirmed flow. For a TCP connection, also starts the reset of both endpoints (see deleted.h). "added" holds
- * additional flags to set. Returns false if the flow has already ended.
+ * Ends a confirmed flow, and sets the flags in "added". For TCP, Weir then resets the client and the target (see
+ * deleted.h). Returns false if the flow has already ended.
  */
 static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word, __u8 added)
 {
@@ -341,11 +341,11 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 }
 
 /*
- * Whether to reset this flow when it is idle. Only TCP connections of a proxy with :on-idle :reset are reset.
+ * Whether Weir resets this flow when it is idle. This applies to TCP connections of a proxy with :on-idle :reset.
  *
- * A flow taken over from a peer (FLOW_PROMOTED) is exempt, because it may only look idle: the peer's BPF programs keep
- * forwarding even if its Java process has died. The exemption ends when one of the flow's packets arrives here. An
- * answer to a keepalive probe is enough (see flow/probe.h).
+ * A flow that was just taken over from a peer (FLOW_PROMOTED) is not reset. Its packets may still pass through the
+ * peer, whose BPF programs keep running after its Java process dies. The flag is cleared when any packet of the flow
+ * arrives here, including the answer to a keepalive probe (see flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

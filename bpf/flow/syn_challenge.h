@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Verifies client addresses during a SYN flood. Full NAT has a limited number of source ports per target. When none is
- * free, a new SYN takes the port of a half-open flow. A flood of forged SYNs could thus take a real client's port
- * before that client completes its handshake.
+ * Protects NAT source ports during a SYN flood.
  *
- * To prevent this, only a SYN from a verified address may take the port of a recent half-open flow. An unverified
- * client gets a challenge instead: an ACK with a secret number, as if from a socket in TIME-WAIT. A real client answers
- * with an RST that has this number (RFC 9293 section 3.10.7.3), and sends its SYN again. Nothing is stored until that
- * RST arrives.
+ * When a target's source ports run out, a new SYN takes the port of a half-open flow. Forged SYNs could thus
+ * break the handshakes of real clients. So a client must prove that its address is real before it can take the
+ * port of a recent half-open flow:
+ *
+ * 1. Weir answers the SYN with an ACK that carries a secret number. Weir stores nothing yet.
+ * 2. To the client, this looks like an ACK from a socket in TIME-WAIT. So the client sends an RST with the same
+ *    number (RFC 9293 section 3.10.7.3).
+ * 3. Weir records the address as verified, and the client retransmits its SYN.
  */
 #ifndef WEIR_FLOW_SYN_CHALLENGE_H
 #define WEIR_FLOW_SYN_CHALLENGE_H
@@ -32,11 +34,12 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns the slot that records when a client address was verified. Several addresses can share a slot.
+ * Returns a client address's slot in the cache of verified addresses. Also computes a stamp:
  *
- * Also sets *present to hash(address) + the current time, in units of PROOF_SECONDS. Storing this value in the slot
- * marks the address as verified. On a later call for the same address, *present - *slot is the time since the
- * verification. For a different address, the result is effectively random.
+ *   *present = hash(address) + current time / PROOF_SECONDS
+ *
+ * To mark the address as verified, store the stamp in the slot. To test the address later, check that the stored
+ * stamp is at most 1 below the new stamp. Addresses can share a slot, but the hash keeps their stamps apart.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -1,24 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The flow table is a hash table with one record per flow. A hash of the client's address and port selects a bucket, a
- * preferred position ("way") in the bucket, and a 16-bit tag. Most flows are at their preferred position, so a lookup
- * reads one cache line, or two for IPv6. Other flows are found by searching the bucket's tags. If a bucket is full of
- * confirmed (established) flows, new flows overflow into a neighbouring bucket. A flow's id consists of its bucket and
- * position, and never changes.
+ * The flow table is a hash table with one record per flow.
  *
- * A full-NAT reply does not contain the client's address and port. Its flow is found through flow/port_index.h.
+ * A lookup hashes the client's address and port with a secret key. The hash gives a bucket, a preferred
+ * position ("way") in that bucket, and a 16-bit tag. Most flows are at their preferred position, so the
+ * lookup reads one cache line, or two for IPv6. Otherwise it searches the bucket for the tag. Full-NAT
+ * replies lack the client's address and port, so they use flow/port_index.h instead.
  *
- * Concurrency:
- * - Records are inserted and freed under their bucket's lock. Half-open and replicated flows are also read and changed
- *   under that lock. The exception is the XDP fast path, which reads half-open flows without the lock.
- * - Packets of confirmed flows take no lock. Addresses and ports do not change while a flow is confirmed, but the
- *   record may be freed and reused. So a reader loads the record's first 8 bytes both before and after the other
- *   fields; see flow_is_unchanged().
- * - The state and flags of a confirmed flow change by compare-and-swap; see flow_change().
- * - Any CPU may write the other fields of a confirmed flow. Each is a single word, and concurrent writers agree on its
- *   value.
+ * If a bucket is full of confirmed (established) flows, new flows go into a neighbouring bucket.
  *
- * The hash is keyed with a secret. A record stays in place when its flow is confirmed or taken over from a peer.
+ * A flow's id consists of its bucket and position. The id never changes, even when the flow is confirmed or
+ * taken over from a peer.
+ *
+ * These operations take the bucket's lock:
+ * - Inserting or freeing a record.
+ * - Reading or changing a half-open or replicated flow. Only the XDP fast path reads half-open flows
+ *   without the lock.
+ *
+ * Packets of confirmed flows take no lock:
+ * - The addresses and ports are constant, but another CPU may free and reuse the record. To detect this, a
+ *   reader loads the record's first 8 bytes before and after the other fields; see flow_is_unchanged().
+ * - The state and flags change by compare-and-swap; see flow_change().
+ * - Any CPU may write the other fields. Each is a single word, and racing CPUs write equivalent values.
  */
 #ifndef WEIR_FLOW_TABLE_H
 #define WEIR_FLOW_TABLE_H
@@ -34,8 +37,10 @@
 #define TAG_V6_ADDRESSES 1
 
 /*
- * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
- * FlowBuckets computes the same bucket. Only flows of :per-datagram listeners have a nonzero salt.
+ * Hashes a client's address and port to locate its flow: the bucket, the preferred position ("way") in the bucket, and
+ * the tag. "salt" is 0 unless the listener has :per-datagram.
+ *
+ * Keep this hash in sync with the Java class FlowBuckets.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -78,8 +83,8 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * Returns the position in a bucket at which an IPv6 record starts. Such a record fills two positions: 0 and 1, 2 and 3,
- * and so on. The argument is a position or a flow id.
+ * An IPv6 record fills two positions in a bucket, starting at an even position. Returns that even position, given
+ * either of the two positions or a flow id.
  *
  * The result is clamped, so that the verifier accepts it as an index.
  */
@@ -89,8 +94,8 @@ static __always_inline __u64 pair_of(__u32 way)
 }
 
 /*
- * Returns the position to try if a flow's preferred position is taken: the neighbouring position, or for IPv6 the
- * neighbouring pair of positions.
+ * Returns a flow's second-choice position in its bucket, which is next to the first choice ("home"). An IPv6 flow
+ * occupies two positions.
  */
 static __always_inline __u64 second_way(__u32 home, __u8 family)
 {
@@ -105,8 +110,8 @@ static __always_inline struct flow *flow_at(__u32 id)
 }
 
 /*
- * Returns the IPv6 addresses of the flow at position "way", which are stored in the next position. For an IPv4-only
- * flow, the result is meaningless and must not be used.
+ * Returns the IPv6 addresses of bucket->flows[way]. An IPv6 flow fills two array elements, and the second holds the
+ * addresses. Do not use the result for an IPv4-only flow.
  */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
@@ -175,11 +180,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Searches a bucket for a 16-bit hash tag, and returns the matching positions as a bit set. A real match can cause a
- * false match at the next position.
+ * Returns a bit mask of the bucket positions that hold this 16-bit hash tag. The mask can contain false positives, but
+ * only directly after another match.
  *
- * Decode the set with first_way(). The bits are interleaved, because the loop compares four tags at once: position p is
- * bit 16 * (p % 4) + p / 4.
+ * Use first_way() to convert a bit to a position. Position p is bit 16 * (p % 4) + p / 4, because the loop compares
+ * four tags at a time.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -193,13 +198,13 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 
 		ways = or_with_barrier(ways >> 1, (differences - each) & ~differences & each << 15);
 	}
-	/* The loop has compared 8 * 4 values, but a bucket has only 30 tags. The mask removes the two extra results. */
+	/* The loop compared 32 values, but a bucket has only 30 tags. Mask out the last two results. */
 	return ways >> 8 & 0x007f007f00ff00ffULL;
 }
 
 /*
- * Takes a nonzero bit mask from tagged_ways(), and returns the bucket position for its lowest set bit. The caller can
- * clear that bit with "ways &= ways - 1".
+ * Returns the position in the bucket of one match from tagged_ways(). "ways" must not be 0. To move on to the next
+ * match, clear the lowest set bit: "ways &= ways - 1".
  */
 static __always_inline __u64 first_way(__u64 ways)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The first eight bytes of a flow record are accessed as one 64-bit word. They hold the client's address and port, the
- * state and the flags. So one load identifies the record's client, and one compare-and-swap changes the state only if
- * the record still belongs to that client.
+ * The first 64-bit word of a flow record holds the client's address and port, the state and the flags. A single load
+ * reads them all. A compare-and-swap on this word changes the state safely: it fails if the record has been reused for
+ * another client.
  */
 #ifndef WEIR_FLOW_WORD_H
 #define WEIR_FLOW_WORD_H
@@ -71,11 +71,13 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Checks that a flow record was not reused for another client during a lock-free read. Compares the record's client
- * address and port with those in the snapshot "word", taken before the read.
+ * Call this after reading a flow record without a lock. Returns false if the record was reused for another client in
+ * the meantime.
  *
- * The caller must compute the argument "digest" from all the fields that it read. This data dependency keeps a CPU such
- * as arm64 from running the check before those reads.
+ * "word" is a copy of the record's first 8 bytes from before the read. It identifies the client.
+ *
+ * "digest" is any value computed from all the fields that were read. It acts as a read barrier: without this data
+ * dependency, an arm64 CPU could run the check too early.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

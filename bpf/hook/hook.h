@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Declares the functions whose implementation depends on the hook (XDP or TC).
+ * Declares the functions that XDP and TC implement differently.
  *
- * - An XDP program defines HOOK_XDP in its first line, and gets all the functions from hook/xdp.h.
- * - A TC program gets most of them from hook/tc.h. It defines those under "Program-specific functions" itself.
+ * For XDP, hook/xdp.h implements all of them. An XDP program must define HOOK_XDP in its first line.
+ *
+ * For TC, hook/tc.h implements most of them. Each TC program implements the rest, which are listed below under
+ * "Program-specific functions".
  */
 #ifndef WEIR_HOOK_HOOK_H
 #define WEIR_HOOK_HOOK_H
@@ -48,9 +50,9 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 					      __u32 header_delta);
 
 /*
- * Adds "delta" to skb->csum, the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call this only if the sum of
- * the packet's bytes has changed. For example, an IPv4 address rewrite needs no call, because the new IPv4 header
- * checksum keeps that sum the same.
+ * Adds "delta" to skb->csum, the checksum that the NIC computed over the whole packet (CHECKSUM_COMPLETE).
+ *
+ * Do not call this for changes that cancel out, such as a new IPv4 address and the matching IPv4 header checksum.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 

@@ -14,19 +14,18 @@ enum step {
 	STEP_FIND_UNCONFIRMED_REQUEST,
 	STEP_OPEN_FLOW,
 	STEP_OPEN_DATAGRAM, /* like STEP_OPEN_FLOW, for a listener with :per-datagram */
-	STEP_RESELECT, /* the flow needs another target; if there is none, the packet is refused with scratch->reason */
+	STEP_RESELECT, /* select another target; if there is none, refuse the packet with scratch->reason */
 	STEP_TAKE_PORT,
 	STEP_TRACK_UNCONFIRMED_REQUEST,
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * Sends the target a probe (an empty SYN-ACK) instead of the client's packet. The probe tests whether the
-	 * target's socket is still open.
+	 * Replaces the client's packet with a probe (an empty SYN-ACK), to test whether the target's socket is still
+	 * open. Used only with the PROXY protocol; see mode/proxy_guard.h.
 	 *
-	 * Only flows with the PROXY protocol need this step. If the socket is closed, the target could accept the
-	 * client's packet as the ACK of a SYN cookie. That would open a new connection without Weir's PROXY header. See
-	 * mode/proxy_guard.h.
+	 * A target that has closed the socket could mistake the client's packet for the last ACK of a SYN cookie
+	 * handshake. It would then open a new connection without Weir's PROXY header.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,

@@ -161,9 +161,10 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Returns the verdict for a packet that XDP does not forward. A packet that must be dropped silently is counted and
- * dropped here. All others are passed to the TC program weir_ingress, which counts them. That includes packets that
- * must be answered with an RST or an ICMP error, because the answer may not fit into the XDP buffer.
+ * Drops a packet that XDP does not forward, or passes it to the TC program weir_ingress.
+ *
+ * XDP handles and counts only silent drops. TC handles and counts the rest. In particular, TC sends the RSTs and ICMP
+ * errors, because they may not fit into the XDP buffer.
  */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {

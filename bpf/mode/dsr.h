@@ -23,8 +23,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first TCP window, in bytes. Any ACK with a sequence number in this window completes
- * the handshake, because the client's first ACK may be lost.
+ * The client's final handshake ACK may be lost. So any ACK segment within this many bytes of the start of the client's
+ * stream completes the handshake. The value is the assumed size of the first TCP window.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,20 +46,20 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Set a dummy NAT source (the VIP, port 0), so that no reply matches this flow. DSR replies bypass this host
-	 * anyway.
-	 *
-	 * Without the dummy, connections from one client port through two VIPs to one target would have the same reply
-	 * key, and Weir would refuse the second.
+	 * A client may connect from one port through two VIPs to the same target. In plain NAT, Weir refuses that,
+	 * because it could not tell the replies apart. DSR replies bypass this host, so allow it: give the flow a dummy
+	 * NAT source (the VIP, port 0), which matches no reply.
 	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */
+	flow->answered = ANSWERED_UNPROVEN; /* Weir sees no replies in DSR, so a timeout is not a target failure */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
 }
 
-/* Whether a client's packet is an ACK with a sequence number just after the SYN of this half-open flow. */
+/*
+ * Whether a client's ACK completes the handshake. Its sequence number must be within FIRST_WINDOW bytes after the SYN.
+ */
 static __always_inline bool dsr_follows_syn(hook_context *context, const struct packet *packet, const struct flow *flow)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);
@@ -103,8 +103,8 @@ static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct fl
 }
 
 /*
- * Prepares a packet for direct server return, in place of rewrite_packet(). Decrements the TTL, adds the tunnel header
- * if the flow uses a tunnel, and writes the MAC addresses for the next hop.
+ * The direct server return version of rewrite_packet(). It decrements the TTL, adds a tunnel header if needed, and
+ * writes the MAC addresses for the next hop.
  */
 static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
 					const struct rewrite *rewrite, const struct hop *hop)

@@ -55,13 +55,12 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * Skip source NAT if the target runs on this host. The target's replies pass through the data path anyway.
+	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway.
 	 * Also, the kernel drops incoming packets that have a local source address.
 	 *
-	 * Do use source NAT if the client and the target have the same address. For example, a Kubernetes node may call
-	 * its own API server through the VIP. After a failover, the client's packets go to the peer and come back.
-	 * Without source NAT, they would arrive with a local source address. Loopback clients are exempt, because their
-	 * packets never leave the host.
+	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its API server
+	 * through the VIP. After a failover, its packets travel to the peer and back. Without source NAT, the kernel
+	 * would drop them on their return. This cannot happen to a loopback client, whose packets never leave the host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -100,11 +99,11 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the NAT source address if the target is in the VIP's subnet. Also use it for a target on this
-	 * host, because no route supplies a source address for such a target.
+	 * Use the VIP as the NAT source address in two cases:
+	 * - The target is in the VIP's subnet.
+	 * - The target runs on this host, so no route supplies a source address.
 	 *
-	 * If the listener has no VIP, the address that the client connected to serves as the VIP. This host must own
-	 * that address.
+	 * A listener without a VIP uses the packet's destination address instead, if this host owns it.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -151,8 +150,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * Store the reply's destination as the VIP. This is correct for flows that use the VIP as their NAT source
-	 * (SOURCE_VIP). Other flows ignore the value.
+	 * If the flow uses the VIP as its NAT source address (SOURCE_VIP), the reply's destination is the VIP. For all
+	 * other flows, the VIP that is set here is not used.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -214,12 +213,12 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could reach an old connection at the target.
+ * Whether the target could mistake this client packet for part of an older connection.
  *
- * NAT source ports are reused, so the target may still have an old connection on this flow's port. The target's SYN-ACK
- * proves that the old connection is gone. Until the SYN-ACK arrives, only a SYN or an RST is safe to forward.
+ * Weir reuses NAT source ports, so the target may still have an older connection from the same port. Only the target's
+ * SYN-ACK rules that out. Until then, only a SYN or an RST is safe to forward.
  *
- * In the other direction, is_direct_reply() recognizes the target's packets on the old connection.
+ * is_direct_reply() handles the same problem for packets from the target.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -228,8 +227,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Marks the flow's NAT source port as in TIME-WAIT if the target closes the connection first. During TIME-WAIT, the
- * target may reject a new SYN from that port.
+ * If the target closes the connection first, its socket enters TIME-WAIT and may reject a new SYN from the same NAT
+ * source port. This function detects that case and marks the port.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

@@ -13,9 +13,8 @@
 #include "mode/splice.h"
 
 /*
- * Whether the fast path can continue this flow's handshake. It can if both of these hold:
- * - Only addresses and ports need rewriting.
- * - flow->answered records no special event, such as a refused SYN.
+ * Whether this flow's handshake is simple enough for the fast path. The fast path rewrites only addresses and ports. It
+ * cannot handle the special cases that flow->answered records, such as a refused SYN.
  */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
@@ -61,8 +60,7 @@ static __always_inline bool mode_can_answer(__u32 flags, const struct target *ta
 }
 
 /*
- * Initializes a new flow with the mode MODE_NAT, which mode_choose() may change later. If the flow's first packet has
- * the FIN flag, this is recorded in the flow.
+ * Initializes a new flow as MODE_NAT; mode_choose() may change the mode later. Also records a FIN in the first packet.
  */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {
@@ -76,8 +74,9 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 }
 
 /*
- * Sets a new flow's forwarding mode in the fast path; mode_choose() does this in the slow path. The target must be on
- * another host, and the listener must satisfy mode_has_fast_syn(). Returns false if the flow cannot use the mode.
+ * The fast path's version of mode_choose(): sets a new flow's forwarding mode. Returns false on failure.
+ *
+ * The caller must have checked mode_has_fast_syn(), and that the target is on another host.
  */
 static __always_inline bool mode_choose_fast(hook_context *context, const struct packet *packet,
 					     struct flow_entry *entry, const struct service *service,
@@ -203,11 +202,12 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether Weir must probe the target instead of forwarding a client's packet on a confirmed PROXY protocol flow. The
- * probe tests whether the target's socket is still open.
+ * Returns true if Weir must not forward a client's packet, and must first probe whether the target's socket is still
+ * open. This applies to confirmed flows that use the PROXY protocol.
  *
- * If the socket is closed, the target could accept the packet as the final ACK of a SYN cookie handshake. That would
- * open a connection without Weir's PROXY header, so the client could send a forged one. See mode/proxy_guard.h.
+ * The probe prevents forged PROXY headers. A target that has closed its socket could mistake the packet for the final
+ * ACK of a SYN cookie handshake. The client would then have a new connection on which it could send its own header. See
+ * mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -258,8 +258,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether the current packet retransmits the first packet of the half-open flow "opened". The caller builds "flow" from
- * the current packet.
+ * Whether a packet that would open a flow is only a retransmission. "opened" is the existing half-open flow, and "flow"
+ * is the flow that the packet would open.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -270,9 +270,10 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether to drop a client's packet because the target has not sent its SYN-ACK yet. Full NAT reuses source ports.
- * Until the SYN-ACK, the target may still have another client's connection on this port, and the packet could end up
- * there.
+ * Whether to drop a client's packet that arrives before the target's SYN-ACK.
+ *
+ * Full NAT reuses source ports, and the target may still have the previous client's connection open. It could accept
+ * the packet as part of that connection.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

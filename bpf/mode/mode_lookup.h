@@ -53,7 +53,8 @@ static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 }
 
 /*
- * Whether this listener uses the SYN proxy, as SNI routing does. Such a listener cannot adopt a connection mid-stream.
+ * Whether Weir itself answers the TCP handshakes of this listener, which it does for SNI routing. Such a listener
+ * cannot adopt a connection mid-stream.
  */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {

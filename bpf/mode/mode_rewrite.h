@@ -17,8 +17,11 @@ static __always_inline enum flow_mode base_mode(const struct flow *flow)
 }
 
 /*
- * Fills in a struct rewrite, except for its next hop. The addresses argument is needed only for an IPv6 client or
- * target. The mode argument must equal base_mode(flow); it lets the fast path pass a constant.
+ * Computes how to rewrite a flow's packets in one direction. Does not set rewrite->hop.
+ *
+ * "addresses" is needed only if the client or the target uses IPv6.
+ *
+ * "mode" must equal base_mode(flow). It is a separate argument so that the fast path can pass a constant.
  */
 static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					 const struct flow_addresses *addresses, __u8 family, enum direction direction,
@@ -176,11 +179,11 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether an ICMP error may report this path MTU to the target (if to_target is true) or to the client. In full NAT,
- * many clients share a source address, and the target would apply a small MTU to all of them. So a full-NAT target is
- * never sent an MTU below SHARED_MTU_MIN.
+ * Whether Weir may send an ICMP error that reports this path MTU. A client may be sent any MTU. A full NAT target is
+ * never sent an MTU below SHARED_MTU_MIN, because it would apply that MTU to all clients that share the NAT source
+ * address.
  *
- * Flows that translate between IPv4 and IPv6 need no such limit, because IPv6 has its own minimum MTU.
+ * Flows that are translated between IPv4 and IPv6 need no such limit, because IPv6 has its own minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {

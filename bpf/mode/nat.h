@@ -12,10 +12,11 @@
 #include "packet/rewrite.h"
 
 /*
- * Whether a target's replies to this client would pass through the data path, as NAT requires.
+ * Whether NAT can work between this client and this target. Replies must pass through the data path, which
+ * fails in two cases:
  *
- * - A client with a loopback address needs a target with a loopback address, which may be the same address.
- * - Any other client must not have the target's address, or the target would deliver the replies to itself.
+ * - The client has a loopback address, but the target does not.
+ * - Both have the same non-loopback address, so the target would deliver the replies to itself.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
@@ -62,10 +63,9 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN on an unconfirmed flow that this node adopted mid-stream (without seeing the handshake).
- * Returns whether a FIN was recorded.
+ * Handles a client's FIN on a half-open flow that was first seen mid-stream. Returns false for any other packet.
  *
- * This cannot wait until the flow is confirmed, because later packets do not show that the client has closed.
+ * The FIN must be recorded now, because the packet that later confirms the flow will not repeat it.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
@@ -78,15 +78,15 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 }
 
 /*
- * Updates a half-open flow for a client's packet. Returns whether the flow can now be confirmed (become established).
+ * Handles a client's packet on a half-open flow. Returns true if the flow may now become established:
  *
- * TCP: the client confirms the flow by acknowledging the target's SYN-ACK. A client's RST removes the flow only during
- * the handshake. If that RST was forged, the client's retransmitted SYN opens the flow again.
+ * - TCP: the packet acknowledges the target's SYN-ACK.
+ * - UDP: the target has replied, or the flow is at least a second old. A single query or a flood from random
+ *   addresses therefore establishes no flow.
+ * - FLOW_GUEST: the flow qualified earlier, but the table was full at that time.
  *
- * UDP: the client confirms the flow by sending another datagram, either after a reply or at least a second after its
- * first datagram. A single query, or a flood of datagrams from random addresses, therefore confirms nothing.
- *
- * A flow in FLOW_GUEST has already passed these tests, but the table had no room for another confirmed flow.
+ * An RST removes the flow only during the handshake. If the RST was forged, the client's retransmitted SYN
+ * opens the flow again.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -111,8 +111,8 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 }
 
 /*
- * Whether a reply from the target would change the state of a half-open flow. If so, the caller must first verify that
- * the reply really comes from the target (the reverse path check).
+ * Whether a reply would change the state of a half-open flow. The caller must run the reverse path check on such a
+ * reply first, because the reply could be forged.
  */
 static __always_inline bool nat_reply_matters(const struct packet *packet, const struct flow *flow,
 					      const struct settings *settings)

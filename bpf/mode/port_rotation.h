@@ -2,15 +2,17 @@
 /*
  * Proposes NAT source ports. The caller must check whether a proposed port is free; see source_port.h.
  *
- * For TCP, a counter cycles through all ports, so it proposes the least recently tried port. Random ports would often
- * be taken on a busy target, and each retry costs two cache misses. Each target has a few counters, and the source
- * address selects one. If several addresses share a counter, as all VIPs do, their ports repeat sooner.
+ * UDP ports are random, because DNS needs unpredictable ports (RFC 5452).
  *
- * Each node shuffles the port order with its own secret, which makes ports harder to guess. This also helps after a
- * failover: with the same order, the new node could hit a long run of ports that the old node left in TIME-WAIT.
+ * TCP ports come from a counter that cycles through all ports. This is faster than random choice: on a busy target, a
+ * random port is often in use, and each retry costs two cache misses. Each target has a few counters, and the source
+ * address selects one. Addresses that share a counter reuse their ports sooner. All VIPs share one counter.
  *
- * Every cycle has the same order, so an eavesdropper can predict the next ports. TCP's sequence numbers still protect
- * the connections. UDP ports are always random, because DNS needs unpredictable ports (RFC 5452).
+ * Each node shuffles the port order with its own secret, which makes ports harder to guess. Shuffling also helps after
+ * a failover. Without it, the new node could hit a long run of ports that the old node left in TIME-WAIT.
+ *
+ * The order repeats in every cycle, so an eavesdropper can predict TCP ports. Sequence numbers still protect the
+ * connections.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -19,8 +21,10 @@
 #include "select/load.h"
 
 /*
- * Returns the port at an offset in the range of source ports, in host byte order. If the nodes of a cluster divide the
- * ports among themselves, returns a nearby port of this node's share. Returns 0 if the result is outside the range.
+ * Returns the NAT source port at this offset in the port range, in host byte order; 0 if it is out of range.
+ *
+ * Cluster nodes may split the ports: with two nodes, one uses the even ports and the other the odd ports. The result is
+ * then rounded to one of this node's ports.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
@@ -46,10 +50,11 @@ static __always_inline __u32 covering_mask(__u32 number)
 }
 
 /*
- * Shuffles the numbers from 0 to "last". Each step is reversible, so no two numbers get the same result.
+ * A pseudorandom permutation of the numbers 0 to "last". Each step is reversible, so different inputs give different
+ * results.
  *
- * The multiplication needs a range whose size is a power of two. For example, if "last" is 99, a round shuffles only 0
- * to 63. The round then replaces each number n with 99 - n, so that the next round also shuffles the other numbers.
+ * The multiplication needs a range whose size is a power of two. If "last" is 99, for example, a round mixes only 0 to
+ * 63. It then reverses the whole range (n becomes 99 - n), so that the next round mixes 64 to 99 too.
  */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {

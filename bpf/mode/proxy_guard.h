@@ -39,21 +39,21 @@
 #include "flow/record.h"
 #include "mode/proxy_protocol.h"
 
-#define TARGET_COOKIE_SECONDS 125 /* Linux accepts a SYN cookie for up to 120 s; this adds a margin */
+#define TARGET_COOKIE_SECONDS 125 /* Linux's maximum SYN cookie lifetime (120 s), plus a margin */
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * After taking over a peer's flow, this node sends a probe to check that the target still has the connection. The
- * answer may be routed to another node, so this node waits for at most 1/10 s.
+ * The probe timeout is one second divided by this value. After a takeover, a node probes the target to check that the
+ * connection still exists. The timeout is short because the answer may be routed to another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
- * After the handshake, a flow with a PROXY header stores two values in flow.answered:
+ * Bit masks for flow.answered. They apply to flows with a PROXY header, after the handshake.
  *
- * - GUARD_FIN_AGE: 1 + the flow's age in seconds when the target sent its FIN; 0 if unknown.
- * - GUARD_FIN_TRUSTED: set if Weir can recognize the target's ACK of the client's FIN. That normally requires
- *   the FIN's sequence number; see guard_note_client_fin().
+ * - GUARD_FIN_AGE: when the target sent its FIN, in seconds since the flow began, plus 1. 0 means unknown.
+ * - GUARD_FIN_TRUSTED: Weir will notice when the target acknowledges the client's FIN. For this, Weir
+ *   normally needs the FIN's sequence number; see guard_note_client_fin().
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
@@ -67,18 +67,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * A "guest" is a flow that was opened while the table was full. A guest does not record when the target sent
-	 * its FIN, so measure FIN_WAIT_SECONDS from the start of the flow.
+	 * In FLOW_GUEST_CLOSING, the target has sent a FIN, but the time of the FIN is not recorded. So count
+	 * FIN_WAIT_SECONDS from the start of the flow. Only flows opened while the table was full reach this state.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * If both ends have sent a FIN, the target's socket may be gone in three cases:
-	 * - The target has acknowledged the client's FIN, which completes the close (FLOW_CLOSED_BY_TARGET).
-	 * - The data path may have missed the target's ACK of that FIN (GUARD_FIN_TRUSTED is not set).
-	 * - The client has sent a new SYN from the same port, which ends the target's TIME-WAIT (FLOW_REOPENING).
+	 * After both ends have sent a FIN, assume that the target's socket no longer exists in these cases:
+	 * - FLOW_CLOSED_BY_TARGET is set: the target has acknowledged the client's FIN.
+	 * - GUARD_FIN_TRUSTED is not set: Weir could have missed that ACK.
+	 * - FLOW_REOPENING is set: the client has sent a new SYN, which ends the target's TIME-WAIT.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -118,8 +118,8 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. Weir can recognize the target's ACK of this FIN in two cases: the
-		 * FIN's sequence number is known, or the target has already sent its own FIN.
+		 * This is the client's first FIN. To recognize the target's ACK, Weir needs the FIN's sequence number,
+		 * unless the target has already sent its own FIN.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -151,11 +151,11 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether this node is still waiting for the target to answer a probe. The first call starts the wait.
+ * Whether this node is still waiting for the target to answer a TCP probe. The first call starts the timeout.
  *
- * After taking over a PROXY protocol flow from a dead peer, this node probes the target before it forwards the client's
- * packets. The connection may have closed just before the peer died. A forwarded packet could then open a new
- * connection without a PROXY header.
+ * A PROXY protocol flow that we take over from a dead peer may already be closed. Forwarding a client's packet could
+ * then open a new connection that lacks the PROXY header. So we first probe whether the target still has the
+ * connection.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -166,9 +166,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent. Use the value 1, because may_be_closed() also reads this field as the time of the
-	 * target's FIN (GUARD_FIN_AGE). That time is unknown, and 1 means the earliest possible time, which is the safe
-	 * assumption.
+	 * Any nonzero value would mark the probe as sent. But may_be_closed() also reads this field, as the time of the
+	 * target's FIN (GUARD_FIN_AGE). We do not know that time, so to be safe we store the earliest one, which is 1.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -177,12 +176,13 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Whether a client's packet must be blocked because it could open a new connection at the target. That connection would
- * get no PROXY header from Weir, so the client could forge one. The flow in scratch->entry is one of these:
- * - FLOW_SHADOWED: a replica of a peer's flow.
- * - FLOW_GUEST: an established flow that is still stored as half open, because the table was full.
+ * Stops a client from forging a PROXY header. Returns true if the packet must be blocked, because it could
+ * open a connection at the target without Weir's own header.
  *
- * For FLOW_GUEST, this function also records the client's FIN or RST, which no other code does.
+ * Handles flows (scratch->entry) in two states:
+ * - FLOW_SHADOWED: a replica of a peer's flow.
+ * - FLOW_GUEST: a connection that stays half open because the table was full. No other code records its
+ *   client's FIN or RST, so this function does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

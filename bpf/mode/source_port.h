@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the source port of a new flow. A search tries the port that port_rotation.h proposes, and then random ports
- * (RFC 6056). It takes the port with the lowest cost (see enum port_cost).
+ * Chooses the NAT source port of a new flow. The search tries the port that port_rotation.h proposes, and
+ * then random ports (RFC 6056). The port with the lowest cost wins (see enum port_cost).
  *
- * If the target closes a connection before the client does, the target keeps the source port in TIME-WAIT. It then
- * accepts a new SYN from that port only under two conditions (RFC 6191). The sequence number must be higher than the
- * old connection's last one, and the TCP timestamp must not be older. A different client meets these conditions only by
- * chance. Waiting for TIME-WAIT to end would limit a target to a few hundred connections per second.
+ * If the target closes a connection first, it keeps the source port in TIME-WAIT. Weir must reuse such ports,
+ * or each target would be limited to a few hundred connections per second.
  *
- * So the port index (flow/port_index.h) stores the high bits of the last sequence number for each port in TIME-WAIT.
- * Where possible, the search gives such a port to a SYN with a higher sequence number. Weir removes the timestamp
- * option from that SYN, so that the target compares no timestamps. Later packets need no change.
+ * A target in TIME-WAIT accepts a new SYN under two conditions (RFC 6191). Another client's SYN would meet
+ * them only by chance, so Weir helps:
+ *
+ * 1. The sequence number must be higher than the old connection's last one. flow/port_index.h stores the high
+ *    bits of that last number for each port. The search prefers a port whose number is below the SYN's.
+ * 2. The TCP timestamp must not go backwards. Weir avoids this check by removing the SYN's timestamp option.
+ *
+ * Later packets need no change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -23,17 +26,17 @@
 /*
  * The maximum number of source ports to try for a new flow.
  *
- * The limit is high because most ports may be in TIME-WAIT at the target. A SYN can reuse such a port only if its
- * sequence number is above that of the old connection. The chance of that is below 50% per try.
+ * Many tries may be needed if the target has most ports in TIME-WAIT. On such a port, the target accepts a SYN only if
+ * its sequence number is higher than the old connection's. So each try succeeds less than half of the time.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
-#define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
-#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* tries before the next source address is used */
+#define FLOOD_SAMPLE 16 /* assume a SYN flood if this many of the tried ports belong to half-open flows */
+#define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
 /*
- * How long an idle half-open flow's NAT source port is protected. After this time, any new client may take the port,
- * without first passing a SYN challenge.
+ * Once a half-open flow has been idle this long, any new client may take its NAT source port. To take the port sooner,
+ * a client must prove that its address is not forged (flow/syn_challenge.h).
  */
 #define HANDSHAKE_SECONDS 2
 
@@ -43,7 +46,7 @@
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
 #define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
 
-/* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
+/* Ranks the candidate source ports for a new flow, from best to worst. */
 enum port_cost {
 	PORT_FRESH,
 	PORT_CLOSED, /* the port belongs to a closed connection whose flow has not expired yet */
@@ -55,7 +58,7 @@ enum port_cost {
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* a half-open flow has the port and would be evicted; its SYN may be forged */
+	PORT_HALF_OPEN, /* taking the port evicts a half-open flow, which may stem from a forged SYN */
 	PORT_BUSY,
 };
 
@@ -82,11 +85,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port that may be in TIME-WAIT at the target. In that state, the target accepts a
- * SYN only if its sequence number is above the old connection's last one.
+ * Returns the cost of reusing a source port. The target may still have the old connection in TIME-WAIT. It then accepts
+ * a new SYN only if the SYN has a higher sequence number.
  *
- * The slot stores only the top 5 bits of the old sequence number, so it counts in steps of 2^27 bytes. The new SYN must
- * be at least two steps ahead, because the old connection may have sent more data after the slot was written.
+ * Sequence numbers are compared in units of 2^27 bytes, because the slot stores only their top 5 bits. Require a lead
+ * of two units, because the old connection may have sent more data after its number was stored.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -109,8 +112,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 	case FLOW_SILENT:
 		return PORT_SILENT;
 	/*
-	 * A client's RST (FLOW_RESET) may be forged, so the port stays busy until the flow has been idle for 2 s. If
-	 * the connection is still alive, its next packets clear FLOW_RESET.
+	 * After a client's RST, wait for 2 s of silence before reusing the port. The RST may be forged. If so, the
+	 * connection's next packets clear FLOW_RESET.
 	 */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
@@ -124,12 +127,11 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Called when a candidate source NAT port is also a listener's port. Returns true if the port must be skipped,
- * because the target's replies could be mistaken for client packets.
+ * Whether source NAT must avoid a port that a listener also uses. The target's replies to that port could be mistaken
+ * for client packets.
  *
- * Such a port is normally skipped. But skipping a listener's whole port range could leave too few source ports.
- * So for a port in or near a range, the address must match too: the source NAT address must be the listener's
- * VIP.
+ * The answer is normally yes. Ports in or near a listener's port range are an exception, because avoiding a whole range
+ * could leave too few source ports. Such a port is avoided only if the NAT source address is the listener's VIP.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -142,9 +144,9 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 }
 
 /*
- * Picks one of the listener's :source-addresses, and returns its index. A hash of the client's address makes the first
- * choice, so a client normally keeps the same NAT address. The port search moves on to the next address after every
- * ADDRESS_TRIES tries.
+ * Returns the index of the NAT address to use, from the listener's :source-addresses. The choice depends on a hash of
+ * the client's IP, so a client normally keeps its NAT address. After ADDRESS_TRIES failed tries to find a free port,
+ * the next address is used.
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
@@ -205,14 +207,13 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks the result of a port search from two candidates. choice->cheapest is the port with the lowest cost (see enum
- * port_cost). choice->oldest is the port of the half-open flow that has been idle the longest.
+ * Picks the NAT source port at the end of a search. Normally this is the cheapest port (see enum port_cost).
  *
- * The cheapest port is picked if it harms no connection, which means that its cost is at most PORT_TIME_WAIT. Otherwise
- * the half-open flow's port is picked in any of these cases:
- * - There is a SYN flood, so the half-open flow is probably forged. Real but idle connections then keep their ports.
+ * If even the cheapest port could harm a connection, it may be better to take the port of the half-open flow
+ * that has been idle the longest (choice->oldest). Weir does so in three cases:
+ * - There is a SYN flood. The half-open flow is probably forged, and real idle connections keep their ports.
  * - The half-open flow has been idle for more than HANDSHAKE_SECONDS.
- * - The cheapest port belongs to a half-open flow too.
+ * - Taking the cheapest port would evict a half-open flow anyway.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -226,10 +227,10 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a NAT source port by evicting the flow that holds it. Does nothing if holder_cost() exceeds "most".
+ * Frees a NAT source port by evicting the flow that holds it. "most" is the highest acceptable holder_cost().
  *
- * Exception: a flow imported from a peer or by an upgrade needs this exact port, so it may evict any flow that is not
- * established. For an imported flow, pass its id. For a new connection, pass NO_FLOW.
+ * "id" is NO_FLOW if a new connection wants the port. Otherwise it identifies a flow that was copied from a peer or
+ * during an upgrade. A copied flow cannot change its port, so it may also evict any flow that is not established.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -246,10 +247,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow uses its VIP as the NAT source address.
+ * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
+ * nodes do.
  *
- * flow.source can encode that address in two ways: as SOURCE_VIP, or as an index into the map "sources". The caller
- * must use SOURCE_VIP, as peers do, because lookups treat the two encodings as different addresses.
+ * An index into the map "sources" could name the same VIP, but lookups would treat it as a different address.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -260,9 +261,10 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 }
 
 /*
- * Whether the new flow's client must still prove that its address is real (see flow/syn_challenge.h). Returns false for
- * UDP, because only TCP offers a way to prove it. Also returns false for a SYN-proxied flow, because its client has
- * already returned a SYN cookie.
+ * Whether the client must first pass a SYN challenge, to prove that its address is real (see flow/syn_challenge.h).
+ *
+ * UDP clients cannot be challenged. Clients of the SYN proxy need no challenge, because they have returned a SYN
+ * cookie.
  */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {
@@ -271,10 +273,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a marker that means "this flow's target is under a SYN flood". The marker is valid for the current jiffy.
- *
- * While a target is marked, port_choose() does not search for ports for unverified clients. It returns NEEDS_PROOF at
- * once.
+ * Encodes the flow's target and the current jiffy. port_choose() stores this value when the target is under a SYN
+ * flood. For the rest of that jiffy, it skips the port search for unverified clients and returns NEEDS_PROOF.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -282,9 +282,10 @@ static __always_inline __u32 flood_mark(const struct flow *flow)
 }
 
 /*
- * Makes one attempt to find and reserve the best source NAT address and port for the flow in scratch->entry. Returns
- * the position of the reserved slot in the port index. Returns NO_SLOT if no port could be reserved, or NEEDS_PROOF if
- * the client must first prove that its address is not forged.
+ * Tries once to reserve a NAT source address and port for the flow in scratch->entry.
+ *
+ * On success, returns the port's position in the port index. Returns NEEDS_PROOF if the client must first pass a SYN
+ * challenge, and NO_SLOT if no port could be reserved.
  */
 __noinline int port_choose(struct scratch *scratch)
 {
@@ -367,9 +368,8 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Reserves the source port of an imported flow, which comes from a peer or from the data path before an upgrade.
- * Returns false if another flow holds the port and cannot be evicted, or if no slot of the port index could be
- * reserved.
+ * Reserves the NAT source port of a flow that was copied from a peer, or from the old table during an upgrade. Returns
+ * false if the port is taken, or if no slot of the port index is available.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Translates spliced flows (MODE_SPLICED). In a spliced flow, Weir acts as a SYN proxy: it answers the client's
- * handshake itself, and connects to a target later; see sni/bind.h. Weir's SYN-ACK has its own sequence number and
- * window scale (SPLICE_SCALE), and the target later chooses different ones. So each packet must be converted, using two
- * fields of the flow record:
+ * Translates the TCP sequence numbers and windows of SYN-proxied ("spliced") flows.
  *
- * - sequence_offset: Weir's initial sequence number minus the target's.
- * - scales: two values of four bits each.
- *   - The low bits hold the target's window scale plus 1. It is needed to convert the windows that the target sends.
- *   - The high bits are normally 0. If the target does not support window scaling, they hold the client's window
- *     scale. It is then needed to convert the windows that the client sends.
+ * Weir answers the client's SYN itself, and connects to a target later; see sni/bind.h. Weir and the target
+ * each choose their own initial sequence number and window scale, so every packet must be adjusted. The flow
+ * record stores the values for that:
+ *
+ *   sequence_offset    Weir's initial sequence number minus the target's
+ *   scales, bits 0-3   the target's window scale plus 1
+ *   scales, bits 4-7   the client's window scale if the target does not support scaling; otherwise 0
  *
  * Peers and later versions read these fields, so their meaning must not change.
  */
@@ -58,9 +57,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether balance() must ignore a packet because it belongs to a handshake of Weir's SYN proxy. The SYN proxy (the
- * program weir_hello) performs one handshake with the client and another with the target. No other program may handle
- * the packets of these handshakes.
+ * Whether a packet is part of the SYN proxy's handshake with the client or with the target. balance() must ignore such
+ * packets, because only the SYN proxy (the program weir_hello) may handle them.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)
@@ -80,8 +78,8 @@ static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 }
 
 /*
- * Translates the sequence or acknowledgment number and the window of a TCP header, but not its options. Conversion to
- * another window scale rounds down, so that the sender cannot overrun the receiver's buffer.
+ * Translates the ACK number of a client's segment, or the sequence number of a target's segment. Also rescales the
+ * window, rounding down so that the receiver's buffer cannot overflow. TCP options are not changed.
  */
 static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
 {

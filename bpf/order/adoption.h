@@ -9,11 +9,10 @@
 #include "order/entry.h"
 
 /*
- * During an upgrade, updates a flow that was already copied to the new flow table. The idle time, flags and state come
- * from the old table.
+ * An upgrade copies flows from the old flow table to the new one. This function refreshes such a copy with the
+ * original's idle time, flags and state.
  *
- * If the flow has ended in the old table, the copy is ended too. The copy sends no close event, so that the close is
- * not reported twice.
+ * If the original has ended, the copy ends too. No close event is sent, because it would be a duplicate.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -31,9 +30,9 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * During an upgrade, checks whether this flow has already ended in the new flow table.
+ * An upgrade copies flows to a new table. Returns true if the new table shows that this flow has already ended.
  *
- * Equal addresses and ports do not prove that two records are the same connection, so their ages must also agree within
+ * Another connection may have used the same addresses and ports. To rule that out, the start times must match to within
  * 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
@@ -71,9 +70,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * Two different connections have the same client port: "order" from the old flow table, and "flow" from
-		 * the new table. Keep the younger connection. If their ages are equal, keep "order" if it is
-		 * established, and "flow" otherwise.
+		 * The old flow table ("order") and the new table ("flow") hold different connections with the same
+		 * client port. The younger connection wins. In a tie, "order" wins only if it is established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -118,8 +116,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * TCP flows keep their acknowledgment number. In UDP flows, the same field holds the time of the last target
-	 * check. Some older Weir versions did not set that time, so initialize it here.
+	 * A UDP flow uses the field "acknowledgment" as a timestamp: the time when its target was last validated. Some
+	 * older Weir versions did not set this timestamp, so initialize it instead of copying it.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -17,9 +17,10 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Takes over a replicated flow and marks it as deleted, so that this node answers its packets with RSTs. The flow then
- * counts toward this node's flow limit. Returns false if that limit is reached, or if the replica or its target no
- * longer exists.
+ * Deletes a peer's connection. The replica becomes a local flow marked FLOW_DELETED, so this node answers its packets
+ * with RSTs.
+ *
+ * Returns false if this node has reached its limit for local flows, or if the replica or its target is gone.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -36,8 +37,8 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Whether a peer has reset a connection for being idle, although the connection is active on this node. That happens if
- * the connection has moved here without the peer noticing, for example during a network partition.
+ * Whether a peer has mistaken an active connection for an idle one. A connection can move to this node unnoticed, for
+ * example during a network partition. The peer then sees no more packets, and resets the connection.
  */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
 						 const struct settings *settings)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Converts a command from user space (struct flow_order) to a working copy of a flow (struct flow_entry), and compares
- * that copy with the flows in the table.
+ * Helpers for user space commands that act on one flow (struct flow_order). They convert a command to a struct
+ * flow_entry, and compare it with stored flows.
  */
 #ifndef WEIR_ORDER_ENTRY_H
 #define WEIR_ORDER_ENTRY_H
@@ -57,9 +57,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random NAT source port or a random TCP sequence offset. is_same_connection() uses these values
- * to tell apart connections from the same client port. Only SYN-proxied flows have an offset, and their flow->scales is
- * nonzero.
+ * Whether the flow has a random value that distinguishes it from other connections from the same client port; see
+ * is_same_connection(). That value is a NAT source port, or the TCP sequence offset of a SYN-proxied flow. A nonzero
+ * flow->scales indicates a SYN-proxied flow.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -67,23 +67,24 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 }
 
 /*
- * The maximum expected delay of a flow report from an overloaded peer. A report contains the flow's age at the time of
- * sending, so a delayed report makes the connection appear younger than it is.
+ * An overloaded peer may deliver its report about a flow up to this late. The flow's age in the report is then too low
+ * by the same amount.
  */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of a FIN or RST is about this flow, and not about an earlier connection from the same
- * client port. The reported connection may be at most 0.5 s older than the flow. This margin allows for
- * replication delays.
+ * Whether a FIN or RST that a peer reports belongs to this flow. It could belong to an earlier connection
+ * from the same client port, so compare the ages. The margin for replication delays is 0.5 s.
  *
- * If a valid report is rejected, keepalive probes normally detect the close later. Probes are unreliable for two
- * kinds of flow, so these get a larger margin, MAX_REPORT_DELAY_SECONDS:
+ * This small margin can reject a valid report, but keepalive probes then detect the close. Probes are
+ * unreliable for two kinds of flow, so their margin is MAX_REPORT_DELAY_SECONDS:
  *
- * 1. A direct server return flow that was taken over from a peer. Weir can probe only its client. Closing this
- *    flow by mistake is harmless, because it still forwards packets.
- * 2. A flow with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a
- *    probe goes to the peer. A mix-up is unlikely, because both connections would need the same random value.
+ * 1. Direct server return flows that were taken over from a peer.
+ *    Problem: Weir can probe only the client.
+ *    The large margin is safe, because a wrongly closed flow still forwards packets.
+ * 2. Flows with a random NAT source port or sequence offset.
+ *    Problem: in full NAT with BGP, the answer to a probe goes to the peer.
+ *    The large margin is safe, because two connections rarely get the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow is young enough to have started at the same time as a peer's flow. Allows up to
- * MAX_REPORT_DELAY_SECONDS for the peer's report to arrive.
+ * Whether the local flow is no older than the flow that a peer has reported. The comparison has a tolerance of
+ * MAX_REPORT_DELAY_SECONDS, because the report takes time to arrive.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -34,17 +34,12 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether a peer has missed the close of a direct server return connection. This happens as follows:
+ * Whether this node has seen the client close a direct server return connection, but a peer still reports it as open.
+ * This happens if the peer takes the connection over before the FIN or RST is replicated. This node must then keep its
+ * flow until it has told the peer about the close.
  *
- * 1. The client's FIN or RST passes through this node.
- * 2. The peer takes the connection over before this node has told it about the close.
- * 3. The peer reports the connection as open.
- *
- * This node must then keep its flow until it has told the peer about the close.
- *
- * NAT and full NAT normally need no such check. There, the peer sends a keepalive probe to the target, and so finds out
- * that the connection is closed. In full NAT the probe is not always reliable; is_peer_current() and is_closing_here()
- * handle that case.
+ * In the NAT modes, the peer detects the close itself, by sending a keepalive probe to the target. That probe is not
+ * always reliable in full NAT; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -54,10 +49,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether this node has seen a full NAT connection close, but a peer still reports it as open.
+ * Whether a peer reports a full NAT connection as open, although this node has seen it close.
  *
- * If so, the local flow must stay until the peer learns of the close. The caller must not store the peer's replica,
- * which has the same NAT port and would evict the local flow.
+ * If so, the caller must not store the peer's replica. The replica has the same NAT port, so it would evict the local
+ * flow. This node needs that flow until the peer has learned of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -114,11 +109,11 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer's flow report (*order) is stale. A peer can miss the end of a connection during a network partition or
- * a takeover.
+ * Whether a peer is reporting a connection that has already ended. A peer can miss the end during a network partition
+ * or a takeover.
  *
- * The report is stale if another peer has already sent a newer flow (*shadow) with the same client address and port.
- * The client has reused the port, so the older connection must be over.
+ * Example: peer A reports an old connection (*order). Peer B has reported a newer connection (*shadow) from the same
+ * client address and port. The client has reused its port, so the old connection must be over.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -228,11 +223,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow if its packets reached this node before its replica did. This node then already forwards the
- * connection, in a PICKED_UP state.
+ * Takes over a peer's flow as soon as its replica arrives, if this node is already forwarding the connection (state
+ * PICKED_UP).
  *
- * Normally the next packet triggers a takeover. But the connection may have closed already, so no more packets may
- * come. The peer would then count the connection as open until it times out.
+ * Do not leave the takeover to the next packet, because the connection may have closed already. The peer would then
+ * count it as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -191,10 +191,8 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 		1;
 
 	/*
-	 * Build the IP header of the packet that the ICMP error quotes, and move it behind the ICMP header.
-	 *
-	 * The quoted packet travelled in the opposite direction to the error. So pass the error's addresses to
-	 * answer_ip_header(), which swaps source and destination.
+	 * Build the inner IP header of the ICMP error, and place it after the ICMP header. The inner addresses are the
+	 * outer addresses reversed; answer_ip_header() does the swap.
 	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));

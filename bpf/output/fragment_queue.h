@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Queues IP fragments that have overtaken their datagram's first fragment, which contains the ports. A BPF program
- * cannot store a packet, so the fragment circulates through a rate-limited veth pair that user space has created. When
- * the first fragment has arrived or the wait times out, the fragment is injected again at its original interface. A
- * client's TCP segments wait in the same way until the target has acknowledged the PROXY header; see proxy/handshake.h.
+ * Delays two kinds of packets that arrive too early:
  *
- * The original interface and the arrival time are stored in the packet's control buffer (skb->cb).
+ * - An IP fragment waits for its datagram's first fragment, which contains the ports.
+ * - A client's TCP segment waits until the target has acknowledged the PROXY header (see proxy/handshake.h).
  *
- * The Java class dataplane/attach/PacketDelayLoop creates the veth pair.
+ * BPF cannot store packets, so a waiting packet loops through a rate-limited veth pair. The Java class
+ * PacketDelayLoop creates that pair.
+ *
+ * The packet carries its arrival time and original interface in skb->cb. When the wait ends or times out, the
+ * packet is re-injected at that interface.
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
@@ -19,8 +21,8 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * A TCP segment is queued only if fewer than this many packets are waiting. The rest of the queue is reserved for IP
- * fragments. The limit also keeps the delay short: this many packets pass through the veth pair in less than 13 ms.
+ * The queue stops accepting TCP segments at this length. That leaves room for IP fragments, and keeps a segment's trip
+ * through the queue under 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -53,8 +55,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Packets update queue->seen for as long as they are queued. If it is over a second old, the packets were lost,
-	 * for example because the veth pair went down. Reset the count in that case.
+	 * Reset the count if the queued packets were lost, for example because the veth pair went down. Queued packets
+	 * constantly refresh queue->seen, so a timestamp older than one second means that they are gone.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

@@ -20,7 +20,10 @@
 #define ADJUST_ROOM_MAX 0xfff /* the limit for the bytes added by one call of bpf_skb_adjust_room() */
 #define SPLIT_MARK 0x66726167 /* the value of skb->cb[0] while a packet is being split into fragments */
 
-/* The indices in skb->cb that track a packet's fragmentation. cb[0] and cb[1] mark the packet as being fragmented. */
+/*
+ * While a packet is being fragmented, skb->cb holds its progress at these indices. For cb[0] and cb[1], see
+ * is_being_split().
+ */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
@@ -63,10 +66,10 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * The packet will be re-injected at ingress, where TC will split it. Generic XDP sees it first, and would treat
-	 * it as a new packet because XDP cannot read our mark in skb->cb.
+	 * Set the More Fragments flag, so that our XDP program passes this packet on to TC.
 	 *
-	 * So set the More Fragments flag: our XDP program passes all fragments on to TC.
+	 * We are about to re-inject the packet at ingress, for TC to split it. Generic XDP runs before TC and cannot
+	 * see our mark in skb->cb. Without the flag, XDP would process the packet as a new one.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

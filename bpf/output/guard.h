@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A small firewall for the targets and for this host's loopback addresses. The kernel routes all packets that match no
- * listener. Without these checks, clients could reach every port of the targets and, with route_localnet, every service
- * on a loopback address. The checks run only at TC, which sees all packets that XDP passes.
+ * A small firewall that protects the targets and this host's loopback addresses. It runs only at TC, which
+ * sees all packets that XDP passes.
  *
- * Targets may still open their own connections through this host. For TCP, only SYNs from clients are dropped. That
- * rule needs no state, so the targets' connections survive a failover. For other protocols, a target's outgoing packet
- * opens a pinhole: a temporary rule that lets the replies in for two minutes. Pinholes are not replicated, so after a
- * failover the target must send again. A removed target stays protected until its last connection has expired.
+ * The kernel routes all packets that match no listener. So without this firewall, clients could reach every
+ * port of a target. With route_localnet, they could also reach services on loopback addresses.
+ *
+ * Targets can still open outgoing connections through this host:
+ * - TCP: the firewall drops only the clients' SYNs. It keeps no state, so connections survive a failover.
+ * - Other protocols: a target's outgoing packet opens a pinhole, which admits replies for two minutes.
+ *   Pinholes are not replicated, so after a failover the target must send another packet.
+ *
+ * A removed target stays protected until its last connection has expired.
  */
 #ifndef WEIR_OUTPUT_GUARD_H
 #define WEIR_OUTPUT_GUARD_H
@@ -130,7 +134,10 @@ static __always_inline bool is_icmp_request(hook_context *context, const struct 
 	       icmp->type == ICMP_ADDRESS_MASK;
 }
 
-/* Whether to drop a packet because a client sent it straight to a target. Called if no listener matched. */
+/*
+ * Returns true to drop a packet that bypasses the listeners and is addressed directly to a target. This function is
+ * called only for packets that match no listener.
+ */
 __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 {
 	const struct settings *settings = settings_find();
@@ -147,8 +154,8 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 		return false;
 	}
 	/*
-	 * Accept packets that are not for a target, or that come from a target's host. Also accept packets for this
-	 * host's own addresses, because the host's own firewall filters those.
+	 * Filter only the packets that go from a non-target host to a target host. If the destination is this host,
+	 * leave the filtering to its firewall.
 	 */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))

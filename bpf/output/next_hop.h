@@ -22,7 +22,10 @@ static __always_inline void hop_to_stack(struct hop *hop, enum reason reason)
 	hop->reason = reason;
 }
 
-/* Returns the reason code for a failed route lookup. NOT_FWDED can mean either a local address or a missing route. */
+/*
+ * Converts a bpf_fib_lookup() error to a reason code. The kernel returns NOT_FWDED in two cases: the destination is
+ * this host, or there is no route.
+ */
 static __always_inline enum reason fib_failure_reason(long result, const struct bpf_fib_lookup *fib, __u8 family)
 {
 	switch (result) {
@@ -133,10 +136,10 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the rewrite changes a packet's source to an address of this host.
+ * Whether the packet's new source address belongs to this host.
  *
- * Checks the map own_addresses first. Then tries a route lookup, because the map can be outdated while the daemon is
- * stopped. That lookup cannot distinguish local from unroutable addresses, so both return true.
+ * The map own_addresses can be outdated while the daemon is stopped, so a route lookup serves as a fallback. That
+ * lookup also reports unroutable addresses as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -272,16 +275,18 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 }
 
 /*
- * An entry of the map "client_hops", which caches the next hops towards clients. Flows share the entries, because most
- * clients are behind a few routers. The member "words" is the input for hop_hash().
+ * An entry of the map "client_hops", which caches the next hops towards clients. Flows share the entries,
+ * because most clients are behind a few routers.
  *
- * Each flow stores: client_hop = keyed 64-bit hash of the hop XOR the client's address and port.
+ * A flow refers to its entry by a keyed 64-bit hash of the entry's contents:
  *
- * Readers take no lock. A reader undoes the XOR, uses the hash to find the entry, and copies the entry. If the copy has
- * a different hash, the read counts as a cache miss.
+ *   flow->client_hop = hop_hash(entry) ^ (the client's address and port)
  *
- * This check detects a replaced or half-written entry. Thanks to the XOR, it also detects a flow record that was reused
- * for another client during the read.
+ * Readers take no lock. They copy the entry, and check that the copy satisfies this equation. A mismatch
+ * counts as a cache miss, and has one of these causes:
+ *
+ * - The entry was replaced, or is only half written.
+ * - The flow record was reused for another client during the read.
  */
 union hop_words {
 	struct hop hop;

@@ -18,10 +18,10 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Checks whether a packet can be redirected to a link-local target. The result REASON_LINK_LOCAL means success.
+ * Returns REASON_LINK_LOCAL if the packet can be redirected to its link-local target.
  *
- * An unsuitable packet, such as an oversized one, is dropped (REASON_LINK_UNREACHABLE). The kernel cannot forward it
- * either, because the kernel would look for the target on the incoming interface.
+ * REASON_LINK_UNREACHABLE makes Weir drop the packet, for example if it exceeds the MTU. Passing it to the kernel would
+ * not help: the kernel would look for the target on the incoming interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -84,14 +84,13 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a target's reply must be passed to the kernel's stack without NAT. There are three cases:
+ * Whether Weir must pass a target's reply to the kernel untranslated. This is true in three cases:
  *
- * - The stack will reject the reply with an ICMP error. The reply must keep the target's source address, so that the
- *   error goes to the target.
- * - The program weir_egress runs on the outgoing interface, and the reply is not tunnelled. That program will translate
- *   the reply later.
- * - The VIP is an address of this host. A translated reply would have the VIP as its source, and the stack drops
- *   incoming packets with a local source address.
+ * - The kernel will answer with an ICMP error. After NAT, that error would go to the VIP, not to the target.
+ * - The program weir_egress will translate the reply later. It must be attached to the outgoing interface, and
+ *   the route must not use a tunnel.
+ * - The VIP is assigned to this host. After NAT, the reply would have a local source address, and the kernel
+ *   would drop it.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -224,11 +224,10 @@ struct answer_tag {
 };
 
 /*
- * Moves a VLAN tag out of the frame's data, because the BPF resize helpers need the IP header directly behind the
- * Ethernet header.
+ * Pops the outermost VLAN tag if there is a tag between the Ethernet and IP headers. The BPF resize helpers cannot
+ * handle a tag in that position. Saves the popped tag in *popped, so that the caller can restore it.
  *
- * At TC, the outer tag is in the skb's metadata, and only an inner tag is in the data. Popping the outer tag moves the
- * inner tag into the metadata. The popped tag is saved in *popped, so that the caller can restore it.
+ * One pop is enough even for a packet with two tags, because the kernel keeps the remaining tag in the skb's metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -245,8 +244,8 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 /*
  * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload.
  *
- * The kernel cancels the offload only when the old IP and transport headers are removed. So this function adds
- * HEADERS_MAX extra bytes at the end of the packet, and then removes HEADERS_MAX bytes at the start of the IP packet.
+ * The kernel cancels the offload only when the old IP and transport headers are removed. So this function first makes
+ * the packet HEADERS_MAX bytes too long, and then cuts that excess off the front of the IP packet.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -278,10 +277,7 @@ static __always_inline bool answer_change_family(hook_context *context, __u8 fam
 	       !bpf_skb_store_bytes(context, offsetof(struct ethhdr, h_proto), &type, sizeof(type), 0);
 }
 
-/*
- * Replaces the packet with the prepared RST or ICMP error and sends that to the packet's sender. Returns the verdict,
- * or 0 on failure.
- */
+/* Replies with the prepared RST or ICMP error, overwriting the current packet. Returns the verdict, or 0 on failure. */
 __noinline int answer_send(hook_context *context, __u32 length)
 {
 	struct ethhdr *ethernet = answer_store(context, length) ? packet_at(context, 0, sizeof(*ethernet)) : NULL;
@@ -297,11 +293,11 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Turns a TCP segment into an RST for its receiver. This is used after the flow was deleted, for example by an
- * operator. The caller resets the sender.
+ * Resets the receiver of a TCP segment whose flow was deleted, for example by an operator. (The caller resets the
+ * sender.)
  *
- * Only the flags change, because the sequence numbers are already valid. The RST is injected at ingress to be
- * translated and forwarded; see track_deleted().
+ * The segment already has valid sequence numbers, so this function just turns it into an RST. It then injects a copy at
+ * ingress, where Weir translates and forwards it; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -320,12 +316,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. An IPv6 client
- * gets the minimum IPv6 MTU (1280) in two cases:
+ * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU.
  *
- * - The client is on this host. Linux ignores the error unless it reports a smaller MTU than the VIP's
- *   interface has. An ignored error would leave the client sending packets of up to 64 kB.
- * - The next hop's MTU is below 1280. This can happen if the packets are translated to IPv4.
+ * An IPv6 client never gets less than 1280, the IPv6 minimum. The next hop's MTU can be lower if the target uses IPv4.
+ *
+ * An IPv6 client on this host always gets 1280. Linux accepts the reported MTU only if it is below the MTU of the VIP's
+ * interface. Otherwise the client would keep sending packets of up to 64 kB.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * A reverse path check for packets that have a target's address as their source.
+ * A reverse path check, which protects flows against packets that spoof a target's address. Spoofed handshakes could
+ * fill the flow table, and a spoofed FIN or RST could end a flow.
  *
- * An attacker can forge a target's address. By forging whole handshakes (SYN, SYN-ACK and ACK), the attacker could fill
- * the flow table. By forging a FIN or RST, the attacker could end flows. So a target's packet updates its flow's state
- * only if it arrives on the interface of the route to the target. A packet that fails the check is still translated and
- * forwarded. Handshake packets, FINs and RSTs are checked; data packets are not.
+ * A target's packet must arrive on the interface that leads to the target. If it does not, Weir still translates and
+ * forwards it, but leaves the flow's state unchanged. Weir checks only handshake packets, FINs and RSTs.
  *
- * A packet with a VLAN tag arrives on a physical port, but belongs to a VLAN device or a bridge on top of that port. So
- * a tagged packet passes the check if the route to the target uses any VLAN device, bridge or bond. If the route uses a
- * physical port, the packet must arrive on that port, with or without a tag.
+ * The check is looser for VLANs, because Weir sees a tagged packet on the physical port, not on its VLAN device. If the
+ * route to the target uses a VLAN device, bridge or bond, any tagged packet passes. If the route uses a physical port,
+ * the packet must arrive on that port.
  *
- * If targets and clients share an interface, this check cannot distinguish them. In that case, the network's edge
- * router must drop incoming packets that have a target's address as their source.
+ * The check does not help if clients and targets share an interface. The network's edge router must then drop the
+ * spoofed packets.
  */
 #ifndef WEIR_OUTPUT_REVERSE_PATH_H
 #define WEIR_OUTPUT_REVERSE_PATH_H
@@ -42,8 +41,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether a VLAN-tagged packet may have arrived on the interface "expected". If that interface is a VLAN device, bridge
- * or bond, assume that it did. The data path cannot check, because it sees only the physical port.
+ * Whether the packet has a VLAN tag and the interface "expected" is a VLAN device, bridge or bond. Such a packet passes
+ * the reverse path check, because the data path sees only the physical port and cannot tell which device receives it.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

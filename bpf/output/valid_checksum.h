@@ -55,8 +55,10 @@ __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 }
 
 /*
- * Computes a TCP or UDP checksum that the sender has offloaded to the NIC. The packet must not be a fragment. If
- * "if_absent" is true, a UDP datagram without a checksum also gets one. Returns false if the packet must be dropped.
+ * Fills in a TCP or UDP checksum that the sender has left for the NIC to compute (checksum offload). If "if_absent" is
+ * true, also adds a checksum to a UDP datagram that has none.
+ *
+ * The packet must not be a fragment. Returns false if the packet must be dropped.
  */
 __noinline bool complete_checksum(hook_context *context, struct packet *packet, bool if_absent)
 {

@@ -56,8 +56,8 @@ static __always_inline bool translate_transport(hook_context *context, const str
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/*
-	 * hook_fix_checksum() has added the IPv6 address change to skb->csum. Subtract it again, because skb->csum is
-	 * updated separately when the whole IP header is replaced.
+	 * Keep the IPv6 address change from being applied to skb->csum twice. hook_fix_checksum() has just applied it,
+	 * and replacing the IP header will apply it again. So undo the first update.
 	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));

@@ -47,8 +47,8 @@ __noinline int fragment_store_ports(struct packet *packet)
 }
 
 /*
- * Records that a datagram's first fragment did not arrive in time, so that further fragments do not wait for it. This
- * is recorded by storing 0 as the datagram's ports.
+ * Stops waiting for a datagram's overdue first fragment. Stores 0 as the datagram's ports, which tells later fragments
+ * not to wait.
  */
 static __always_inline void fragment_give_up(struct packet *packet)
 {

@@ -5,7 +5,7 @@
 
 #include "packet/compiler.h"
 
-/* Mixes a word into a hash, with a multiplier of splitmix64 (Steele, Lea, Flood 2014). */
+/* Mixes a word into a hash. The constant comes from splitmix64 (Steele, Lea, Flood 2014). */
 static __always_inline __u64 hash_mix(__u64 hash, __u64 word)
 {
 	hash = (hash ^ word) * 0xbf58476d1ce4e5b9ULL;

@@ -6,7 +6,7 @@
 #include "packet/parse.h"
 #include "packet/rewrite.h"
 
-/* The ICMP error types (RFC 792), followed by the first and last ICMPv6 error type (RFC 4443). */
+/* The error types of ICMP (RFC 792) and ICMPv6 (RFC 4443). */
 #define ICMP_DESTINATION_UNREACHABLE 3
 #define ICMP_TIME_EXCEEDED 11
 #define ICMP_PARAMETER_PROBLEM 12
@@ -112,8 +112,8 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 }
 
 /*
- * Returns the offset of the transport header inside an ICMP error. The mask bounds the offset for the BPF verifier.
- * packet_at() also checks the bound, but before Linux 6.2 the verifier forgets that check.
+ * Returns the offset of the transport header inside an ICMP error. The "&= 2047" is for BPF verifiers before Linux 6.2,
+ * which lose track of the bounds check in packet_at().
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
@@ -160,12 +160,12 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Rewrites the packet that an ICMP error quotes. Returns the delta for the ICMP checksum, or -1 on failure.
+ * Applies NAT to the packet inside an ICMP error. That packet travelled in the opposite direction, so the source and
+ * destination of "rewrite" are swapped.
  *
- * The quoted packet travelled in the opposite direction to the error, so "rewrite" is applied with source and
- * destination swapped.
+ * "mode_delta" is the checksum delta of any changes that the caller has already made to the inner transport header.
  *
- * If the caller has changed the quoted transport header, mode_delta must be the checksum delta of that change.
+ * Returns the delta for the ICMP checksum, or -1 on failure.
  */
 static __always_inline int quote_rewrite(hook_context *context, const struct packet *packet, const struct quote *quote,
 					 const struct rewrite *rewrite, __u32 mode_delta)
@@ -173,8 +173,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * The delta for the ICMP checksum. For IPv4, leave out the address change, because updating the quoted IP
-	 * header's checksum cancels it out.
+	 * The change to the ICMP checksum. A quoted IPv4 header has its own checksum, which compensates for the new
+	 * addresses. So the addresses affect the ICMP checksum here only for IPv6.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

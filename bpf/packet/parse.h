@@ -103,7 +103,7 @@ static __always_inline enum reason parse_ipv4(struct packet *packet, struct curs
 	packet->bytes = bpf_ntohs(ip->tot_len);
 	if (ip->version != 4 || header < sizeof(*ip))
 		return REASON_TRUNCATED;
-	/* Check the IP total length, except in GSO packets. They set that field to 0 above 64 KiB (BIG TCP). */
+	/* Skip this check for GSO packets: their tot_len is 0 if they exceed 64 KiB (BIG TCP). */
 	if (packet->bytes < header && !(packet->flags & PACKET_GSO))
 		return REASON_TRUNCATED;
 	packet->family = FAMILY_V4;
@@ -248,8 +248,8 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * Whether the IP version is 6 and neither address is ::1. For speed, only the first 32 bits of each address are tested.
- * In practice, ::1 is the only address in which they are all zero.
+ * Whether this is an IPv6 packet without a loopback address (::1). For speed, any address that starts with 32 zero bits
+ * counts as ::1. Other such addresses do not occur in practice.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {

@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Sends a flow's PROXY header to the target until the target acknowledges it; see mode/proxy_protocol.h. This step of
- * balance() runs only at TC, because it may have to clone a packet, which XDP cannot do.
+ * Delivers a flow's PROXY header to the target; see mode/proxy_protocol.h. This code runs only at the TC hook, because
+ * XDP cannot clone packets.
  *
- * Sending: the client's first packet after the SYN-ACK, usually an empty ACK, is replaced with the header. So a target
- * that sends first, such as an SMTP server, gets the header without waiting for the client's data.
+ * Sending: Weir replaces the client's first packet after the SYN-ACK with the header. That packet is usually an empty
+ * ACK. So the header arrives even if the client waits for the server to speak first, as in SMTP.
  *
- * Retransmission: the header needs no timer. If it is lost, the target retransmits its SYN-ACK, or the client
- * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
+ * Retransmission: Weir needs no timer. If the header is lost, the client sends another packet: it retransmits its data,
+ * or answers a retransmitted SYN-ACK. Weir replaces that packet with the header too.
  *
- * Client data: a busy target may drop the packet with the header. If that target uses SYN cookies and then gets data
- * without the header, it answers with an RST. So the client's first segment is sent in one packet with a copy of the
- * header, if both fit. All other data is queued until the header is acknowledged (see output/fragment_queue.h).
- * Dropping the data instead would cost the client a retransmission timeout.
+ * Client data: data must not reach the target before the header, because a target that uses SYN cookies would answer
+ * with an RST. This could happen when a busy target drops the header. So Weir prepends a copy of the header to the
+ * client's first segment, if there is room. Weir queues all other data until the target acknowledges the header (see
+ * output/fragment_queue.h). Dropping the data would cost the client a retransmission timeout.
  *
- * Security: the target trusts the header, so a client must never be able to send its own bytes in the header's place.
- * Therefore only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY
- * protocol never starts tracking a connection mid-stream. mode/proxy_guard.h protects the flow after the header has
- * been delivered.
+ * Security: the target trusts the header, so a client must not be able to forge it. Before the header, Weir therefore
+ * forwards only RSTs and empty SYNs. Weir also never adopts a PROXY protocol connection mid-stream. After the header,
+ * mode/proxy_guard.h protects the flow.
  */
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
@@ -32,8 +31,8 @@
 #define HEADERS_A_SECOND 10
 
 /*
- * Forwards a packet, such as a SYN or SYN-ACK, that is sent before the PROXY header. Its sequence or acknowledgment
- * number is shifted by the header's length, to make room for the header in the TCP stream.
+ * Forwards a handshake packet, such as a SYN or SYN-ACK. Weir will later insert the PROXY header into the TCP stream.
+ * To make room, the packet's sequence or acknowledgment number is shifted by the header's length.
  */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
@@ -94,16 +93,16 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * Send the PROXY header only if saving the flow succeeds. A failure means that another CPU has just
-		 * seen the target acknowledge the header.
+		 * The write fails if another CPU has just processed the target's ACK for the PROXY header. In that
+		 * case, do not send the header again.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * The PROXY header is about to overwrite this packet. If the client's data cannot be sent with the header, save
-	 * the data by cloning the packet to ingress. The clone waits in a queue until the target acknowledges the
+	 * This packet is about to be replaced with the PROXY header. Client data that is not sent along with the header
+	 * would be lost, so clone the packet to ingress first. The clone is queued until the target acknowledges the
 	 * header (STEP_HOLD_SEGMENT).
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
@@ -172,9 +171,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * Record that the target has received the PROXY header, but leave this SNI-routed flow half open. The
-		 * SYN proxy marks the flow as established later, when the target has also acknowledged the buffered TLS
-		 * ClientHello.
+		 * The target has acknowledged the PROXY header. An SNI-routed flow stays half open until the target has
+		 * also acknowledged the TLS ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -199,9 +197,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * A client's IP fragment is dropped unless it is the first fragment of its packet. This prevents the following attack:
+ * Drops the client's non-first IP fragments. Otherwise a client could forge the PROXY header as follows:
  * 1. The client sends the first fragment of a packet while its previous connection is still open.
- * 2. The client opens a new connection, and sends the remaining fragments before the header reaches the target.
+ * 2. The client opens a new connection, and sends the other fragments before Weir's header reaches the target.
  * 3. The target reassembles the packet, and reads the client's data as the PROXY header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)

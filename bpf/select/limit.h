@@ -38,15 +38,16 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read *full_at before reading the clock. In the opposite order, another CPU could advance *full_at
-		 * beyond now + capacity. The code below would treat that value as invalid, and wrongly refill the token
-		 * bucket.
+		 * Read the clock last. Otherwise another CPU could update *full_at using a later time than our "now".
+		 * *full_at could then seem too far in the future, and the code below would refill the token bucket by
+		 * mistake.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * *full_at is the time when the token bucket will be full. Replace a past time with the current time.
-		 * Do the same for a time beyond now + capacity, which is left over from a different rate setting.
+		 * *full_at is the time at which the token bucket will be full. If it is in the past, the bucket is full
+		 * now. A time beyond now + capacity was computed with an old rate setting, so treat that bucket as full
+		 * too.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
@@ -103,10 +104,10 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether a rate limit applies to this flow. "source" selects the per-client limit (true) or the per-target limit
- * (false).
+ * Whether a rate limit applies to this flow. It always applies to TCP. It also applies to UDP, unless it counts only
+ * completed handshakes (SETTINGS_PROVEN_*).
  *
- * UDP flows are exempt if the limit counts only completed TCP handshakes (SETTINGS_PROVEN_*).
+ * "source" is true for the per-client limit, and false for the per-target limit.
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
@@ -131,9 +132,10 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 }
 
 /*
- * Applies the rate limits to a new flow. Returns REASON_NONE, or the reason why the flow is refused. A client that is
- * over its own limit takes no token from the target's bucket. source_has_paid is true if the SYN proxy has already
- * taken the client's token for this connection.
+ * Applies the rate limits to a new flow. Returns REASON_NONE, or the reason why the flow is refused.
+ *
+ * The client's limit is checked first, so that a refused client does not use up the target's tokens. Set
+ * source_has_paid if the SYN proxy has already counted this connection against the client's limit.
  */
 __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
 {
@@ -149,14 +151,13 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 }
 
 /*
- * Applies the target's connection limit and the rate limits to the client's ACK that would complete a handshake.
- * Returns REASON_NONE, or the reason why the ACK must be dropped. A retransmitted ACK is checked again, so the
- * handshake can still complete later.
+ * Checks the target's connection limit and the rate limits when the final ACK of a handshake arrives. Returns
+ * REASON_NONE, or the reason to drop the ACK. If the client retransmits the ACK, it is checked again.
  *
  * A target can still exceed its connection limit in three ways:
  * - Several CPUs pass this check at the same moment. Each additional CPU can add one connection.
- * - With the PROXY protocol, SNI routes or UDP, a flow is checked some time before it counts as a connection. All flows
- *   that passed the check before the target became full are still accepted.
+ * - With the PROXY protocol, SNI routes or UDP, a flow is checked first and counted later. The target may
+ *   become full in between.
  * - This node takes connections over from a peer. They are counted, but never refused.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
@@ -177,8 +178,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 }
 
 /*
- * Whether the connection limit or the rate limit of a target prevents moving a flow to it. entry->flow.target must
- * already be the new target.
+ * Called when a flow is about to move to another target. Returns true if the new target has reached its connection
+ * limit or rate limit. The caller must first store the new target in entry->flow.target.
  */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {

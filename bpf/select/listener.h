@@ -54,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. Despite its name,
- * cannot_be_vip() also returns false for these addresses.
+ * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. The address filter in
+ * cannot_be_vip() treats these addresses as VIPs, so it works here too.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -119,13 +119,13 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, assume that a packet on the interface lo is addressed to this host. This lets local
-	 * clients use a new VIP before it appears in the map own_addresses. Loopback addresses such as 127.0.0.1 are
-	 * still looked up, because a target may listen there.
+	 * With :local-clients, skip the lookup for packets on lo. Local clients can then use a new VIP before it
+	 * appears in the map own_addresses. Loopback addresses such as 127.0.0.1 still need the lookup, because a
+	 * target may listen there.
 	 *
-	 * The assumption is wrong if a foreign address is routed to lo: the listener captures that traffic too. To
-	 * avoid this, operators can add "lo" to :interfaces instead of setting :local-clients. That requires :xdp-mode
-	 * :auto or :tc.
+	 * As a side effect, the listener also captures traffic to any non-local address that is routed to lo. The
+	 * workaround is to list "lo" in :interfaces instead of setting :local-clients, which requires :xdp-mode :auto
+	 * or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether an existing flow may keep its target.
+ * Checks whether an existing flow may keep its target. A group has two kinds of targets:
  *
- * An active target takes new connections, and has slots in its group's Maglev table. A draining target still
- * serves its persistent clients, and keeps its UDP flows until the drain ends.
+ * - Active targets take new connections. They have slots in the group's Maglev table.
+ * - Draining targets still serve clients with session persistence. They keep UDP flows until the drain ends.
  *
- * Searching a Maglev table is slow, so user space also lists each table's targets in the map "members". The
- * list starts at ceil(table offset / 16), and contains:
+ * Searching a Maglev table is slow, so user space also lists each table's targets in the map "members". For the
+ * table at offset N, the list starts at index ceil(N / 16). It contains:
  *
  * 1. the number of active targets, and the number of draining targets
  * 2. the active targets, sorted by index
@@ -24,8 +24,8 @@
 #define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * The maximum number of targets that a linear search visits. It equals the limit on configured targets per group. DNS
- * names and target files can expand a group beyond this limit.
+ * A linear search of a group stops after this many targets. A configuration cannot list more targets per group. So the
+ * search can miss targets only if DNS names or target files have enlarged the group.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -34,8 +34,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * has_slot() searches a Maglev table in at most this many parts. That is enough for a table of 8,209 slots. A larger
- * table needs no search, because the map "members" always lists its targets.
+ * The loop limit of has_slot(), which scans a Maglev table in chunks of 96 slots. 86 chunks cover a table of 8,209
+ * slots. Larger tables are never scanned, because their targets are always listed in the map "members".
  */
 #define PARTS_SEARCHED 86
 
@@ -49,8 +49,8 @@ static __always_inline int member_word(__u32 position)
 }
 
 /*
- * Locates a Maglev table's list of targets in the map "members". "active" and "draining" count the targets; both are 0
- * if there is no list.
+ * The position and size of a target list in the map "members". The list holds the active and draining targets of one
+ * Maglev table. Both counts are 0 if the table has no list.
  */
 struct member_list {
 	__u32 first;
@@ -128,7 +128,7 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
 }
 
-/* A variant of is_member() that uses less stack. It returns false for a Maglev table without a member list. */
+/* Like is_member(), but searches only the member list, to save stack space. Returns false if there is no list. */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);
@@ -143,9 +143,10 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns a group's nth target, or -1 if n is out of range. Draining targets come after the active ones.
+ * Returns entry n of a group's target list, or -1 if n is out of range. The list has the active targets first, and then
+ * the draining targets.
  *
- * If the map "members" does not list the group, returns the target in slot n of the Maglev table instead.
+ * Some groups have no target list. For these, n is an index into the Maglev table.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -156,14 +157,14 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 	return n < list.active + list.draining ? member_word(list.first + n) : -1;
 }
 
-/* The tests that may_serve() can apply to the target of an existing flow. */
+/* The condition that a target must meet to keep an existing flow. See may_serve(). */
 enum serving {
 	SERVES_NEW,   /* tests whether the target accepts new connections */
-	SERVES_DATAGRAMS, /* for UDP flows: tests whether the target is active or draining */
+	SERVES_DATAGRAMS, /* for UDP flows: the target must be active or draining */
 	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for the packet */
 };
 
-/* Whether an existing flow may keep its target for this packet. "how" selects the test that the target must pass. */
+/* Whether this packet may still go to its flow's current target. See enum serving for the criteria. */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {
 	const struct settings *settings = settings_find();
@@ -173,7 +174,7 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet)
 		return false;
 	service = listener_find(packet);
-	/* If the listener was removed or has no targets, only UDP flows may keep their target. */
+	/* The listener is gone or has no targets. Existing UDP flows keep their target; other flows do not. */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*

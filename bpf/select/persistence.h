@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Session persistence: a table binds each client to a target's IP address. It stores the address rather than the
- * target's index, so that all nodes, and proxies on different ports, can share an entry. flow/persistence.h writes the
- * table.
+ * Reads the session persistence table, which maps each client to a server. flow/persistence.h writes the table.
  *
- * For example, let the proxies for ports 80 and 443 share a client's entry. If the server fails only on port 80, the
- * entry changes to another server. The client's new connections to port 443 then go to that other server too.
+ * An entry holds the server's IP address, not a target index. So the entry is valid on every node, and several proxies
+ * can share it. Proxies that share an entry also change servers together: if a failure on port 80 moves a client to
+ * another server, its new connections to port 443 follow.
  *
- * A draining target keeps its clients. But if all targets of a group are drained, the group serves no clients at all.
+ * A draining target keeps its clients, unless all targets of its group are drained. The group then serves nobody.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H
@@ -46,8 +45,8 @@ static __always_inline int latest_target(const struct persistence *stored)
 }
 
 /*
- * Finds the server of a persistence entry in the group, and returns its target index. Returns -1 if the target has
- * failed or was removed. A draining target is still returned, so that it keeps its clients.
+ * Returns the index of the target that a session persistence entry points to. Returns -1 if that target has failed or
+ * has left the group. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -66,12 +65,12 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns the cache entry that remembers the first target chosen for a new client.
+ * Returns the client's entry in a small cache of recently chosen targets.
  *
- * A client enters the session persistence table only when a handshake completes. Until then, this small cache sends the
- * client's parallel connections to one target, even with round robin or least-connections.
+ * Session persistence stores a client's target only after a completed handshake. A new client may open several
+ * connections before that. This cache sends them all to one target, even with round robin or least-connections.
  *
- * Cache entries last one to two seconds. A SYN flood can evict them, but cannot affect the persistence table.
+ * Entries last one to two seconds. A SYN flood can evict them, but cannot affect the persistence table.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -115,8 +114,8 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Picks the Maglev slot at which a retry starts to search for a target. The slot depends only on the client's address.
- * A client's parallel connections therefore retry on the same target, even before session persistence has stored it.
+ * Sets the Maglev slot for a retry by hashing only the client's address. So all parallel connections of a client retry
+ * on the same target, even if the client has no session persistence entry yet.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

@@ -39,8 +39,8 @@ static __always_inline bool is_pooled(const struct service *service, const struc
 }
 
 /*
- * Returns the round robin counter of a target group. Proxies with identical target groups share one group number, but
- * each proxy needs its own counter. So the counter's index also depends on the proxy's ID.
+ * Returns a proxy's round robin counter for a target group. The index includes the proxy's ID, because several proxies
+ * can share a group but should not share a counter.
  */
 static __always_inline __u64 *round_robin_counter(const struct packet *packet, const struct service *service,
 						  const struct choice *choice)
@@ -62,7 +62,7 @@ struct search {
 	 * ties are distributed in proportion to the targets' weights.
 	 */
 	__u16 preferred;
-	bool has_room; /* the best target so far is below its connection limit, even with its pending handshakes */
+	bool has_room; /* for the best target so far: open connections + pending handshakes < connection limit */
 };
 
 /*
@@ -145,12 +145,11 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 /*
  * Selects a target for one datagram of a :per-datagram listener. Returns -1 if there is no target.
  *
- * The counter *turn selects the Maglev slot, because the flow hash is the same for all datagrams of a socket. Round
- * robin uses the counter directly, and the other algorithms hash it first. Fragments use their IP ID instead, so that
- * all fragments of a datagram reach one target.
+ * The flow hash would send all datagrams of a socket to one target. So a counter, *turn, selects the Maglev slot
+ * instead. Fragments use their IP ID, so that all fragments of a datagram reach the same target.
  *
- * Do not replace the counter with a random number. If the fast path cannot reach the selected target, the slow path
- * repeats the selection, and must get the same result. Otherwise that target would get too little traffic.
+ * A random number would not work. When the fast path cannot reach a target, the slow path selects again. It must select
+ * the same target, or that target would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -178,8 +177,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (!packet || !service || !choice)
 		return -REASON_NO_TARGET;
 	/*
-	 * A non-SYN TCP packet belongs to an existing connection, so guess which target it had. Prefer the client's
-	 * session persistence target. If there is none, use the hash.
+	 * A TCP packet without SYN belongs to an existing connection, whose target we have to guess. Use the target
+	 * from the client's session persistence entry if there is one, and the hash otherwise.
 	 */
 	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
@@ -207,7 +206,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	return index < 0 ? -REASON_TARGET_FULL : index;
 }
 
-/* Whether pool_commit() has anything to record. */
+/* Whether the caller must call pool_commit() after opening the flow. */
 static __always_inline bool pool_needs_commit(const struct service *service, const struct choice *choice,
 					      const struct settings *settings)
 {

@@ -14,8 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether to answer a dropped packet with an RST or an ICMP error.
  *
- * REASON_NO_TARGET can also mean that a peer's connection uses a target that this node does not know yet. An answer
- * would abort that connection. So this reason is answered only if the group has no usable target at all.
+ * For REASON_NO_TARGET, first verify that the group really has no usable target. The packet may instead belong to a
+ * peer's connection, whose target this node does not know yet. An RST would abort that connection.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
@@ -26,8 +26,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/*
-	 * For the three reasons below, send a loopback client an error instead of dropping its packet silently. A
-	 * client that connects to "localhost" may try ::1 first, and needs the error to fall back to 127.0.0.1.
+	 * Send an error to a loopback client, so that it can try another address. For example, a client of "localhost"
+	 * may try ::1 first, and fall back to 127.0.0.1 only after an error.
 	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&

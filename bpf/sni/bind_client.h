@@ -92,8 +92,8 @@ __noinline enum bind_step answer_syn(hook_context *context, struct scratch *scra
 }
 
 /*
- * Acknowledges the contiguous bytes received so far. The client will not retransmit them, so this host must deliver
- * them to the target.
+ * Sends the client an ACK for the data received so far, up to the first gap. From now on Weir is responsible for
+ * delivering that data, because the client will not retransmit it.
  */
 static __always_inline enum bind_step acknowledge(struct hello *hello, struct hello_scratch *binding)
 {
@@ -110,8 +110,8 @@ static __always_inline enum bind_step acknowledge(struct hello *hello, struct he
 }
 
 /*
- * Whether a segment's sequence numbers fit this pending connection. An earlier or later connection can have the same
- * addresses and ports.
+ * Whether a segment belongs to this pending connection. Checks the sequence numbers, because the client may reuse the
+ * same addresses and ports for another connection.
  */
 static __always_inline bool belongs_to(const struct hello *hello, const struct segment *segment)
 {
@@ -128,33 +128,31 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a foreign segment. Such a segment has this connection's addresses and ports, but the wrong
- * sequence numbers.
- * - Until the target answers the SYN, drop all of them.
- * - While the buffered bytes are replayed to the target, drop only RSTs, which would end the new flow.
- * - After the replay, drop none.
+ * Whether to drop a segment whose sequence numbers do not fit this connection. That depends on the stage:
+ * - Before the target has answered the SYN: drop it.
+ * - While Weir sends the buffered data to the target: drop it if it is an RST, which would end the flow.
+ * - Afterwards: let it pass.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
 }
 
-/* The result of checking the SYN cookie of a segment that matches no pending connection. */
+/* The result of a SYN cookie check. Weir checks the cookie if a segment belongs to no pending connection. */
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * A later segment of a new connection seems to have overtaken the first segment. Weir drops it, because it is
-	 * too easy to forge. A cookie matches exactly one sequence number for the first segment, but up to HELLO_ROOM
-	 * numbers for a later segment.
+	 * The cookie seems valid, but the segment is not the connection's first; it probably arrived out of order. Weir
+	 * drops such segments, because they are too easy to forge: up to HELLO_ROOM sequence numbers pass the cookie
+	 * check, instead of just one.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether the target may have closed its socket for this flow. If so, the client may reuse its port for a new
- * connection. The new connection's segments must not be forwarded as part of the old flow, because the target would
- * answer them with an RST.
+ * Whether the target may have closed this flow's socket. A segment from the same client port may then belong to a new
+ * connection. If Weir forwarded that segment on the old flow, the target would answer with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -175,17 +173,19 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * cookie_offset() returns 0 for the client's first segment with a valid SYN cookie. That segment opens a new
-	 * connection. If an SNI-routed flow already exists, the client must also have sent a new SYN (FLOW_REOPENING).
+	 * Offset 0 means that this is the client's first segment, and that its SYN cookie is valid. So open a new
+	 * connection.
+	 *
+	 * Exception: an SNI-routed flow already exists, and the client has sent no new SYN (FLOW_REOPENING is clear).
+	 * The segment then belongs to that flow.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING means that the client has sent a new SYN from this flow's port. A new connection can have sent
-	 * at most HELLO_ROOM bytes so far. A larger offset thus shows that the old connection is still in use, so clear
-	 * the flag.
+	 * The client seemed to reconnect from the same port (FLOW_REOPENING). But this segment belongs to the old
+	 * connection, because a new connection cannot have sent more than HELLO_ROOM bytes yet. So clear the flag.
 	 *
-	 * If the old connection is closing, keep the flag, because this may just be a delayed segment.
+	 * Keep the flag if the old connection is closing, because the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -227,8 +227,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes any half-open flow or replica that has the new connection's addresses and ports. An old replica would match
- * the target's next packet, and this node would then wrongly take over the peer's old flow.
+ * Removes stale records with the same addresses and ports as the new connection: half-open flows, and replicas of
+ * peers' flows. Otherwise the target's next packet could make this node take over a peer's stale flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -265,8 +265,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers, unless this packet has IP options. The timers keep a copy of the packet as the template
-	 * for their TCP segments, so it needs a plain IP header. See tick.h.
+	 * tick_start() clones this packet to drive the SNI timers (see tick.h). The clone is also a template for TCP
+	 * segments, so a packet with IP options cannot be used.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

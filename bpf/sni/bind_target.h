@@ -30,8 +30,8 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 }
 
 /*
- * Whether the target's packet acknowledges the SYN that this host sent. If the flow has a PROXY header, this host
- * lowered the SYN's sequence number by the header's length, to make room for the header before the client's data.
+ * Whether the target's packet acknowledges Weir's SYN. To make room for a PROXY header, Weir subtracts the header's
+ * length from the SYN's sequence number. So that length is added back here.
  */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
@@ -40,9 +40,8 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /*
- * Whether this host must deliver some bytes to the target itself, because the client will not retransmit them. That
- * applies to a PROXY header, and to client data that this host has already acknowledged. The flow stays half open until
- * the target acknowledges those bytes.
+ * Whether this host must deliver a PROXY header or already acknowledged client data to the target. The client will
+ * never retransmit those bytes, so the flow stays half open until the target acknowledges them.
  */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
@@ -61,8 +60,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target at once. receive_segment() sends the next SYN, but runs only for a
-			 * segment from the client. So inject an empty segment on the client's behalf.
+			 * Try the next target at once. Only a client segment makes receive_segment() send a new SYN, so
+			 * fake an empty one.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -90,9 +89,10 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this packet from the target may confirm the flow, that is, mark it as established. Without a PROXY header,
- * any packet may. With a PROXY header, the packet must pass the reverse path check, and must either acknowledge the
- * header or be an RST.
+ * Whether this packet from the target is enough to mark the flow as established.
+ *
+ * A flow with a PROXY header needs an ACK of that header, or an RST. The packet must also pass the reverse path check.
+ * For all other flows, any packet is enough.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -104,7 +104,7 @@ static __always_inline bool may_confirm(hook_context *context, struct scratch *s
 		is_from_target(context, &scratch->packet, flow->target));
 }
 
-/* Advances the connection's stage for a packet from the target, and returns the next step. */
+/* Runs the SNI state machine on a packet from the target, and returns the next step. */
 __noinline enum bind_step match_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	struct hello *hello = current_hello(binding);
@@ -186,9 +186,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If Weir lowered its MSS after the handshake with this client, the client still uses the larger MSS. Weir does
-	 * not store when that handshake happened. So assume the worst case, in which each stage of the connection took
-	 * its full timeout.
+	 * This client may have been offered too large an MSS if Weir lowered the MSS after the client's handshake. The
+	 * time of that handshake is not stored, so estimate its maximum age by adding up the timeouts.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

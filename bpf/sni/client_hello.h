@@ -58,10 +58,10 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares the parser to skip some bytes ("skip") and then read a field of the given length ("bytes").
- *
- * The ClientHello may end before that field. If it ends exactly where an extension could begin, it is valid but has no
- * server name, and the result is HELLO_NO_NAME. If it ends anywhere else, the result is HELLO_UNREADABLE.
+ * Sets up the next field to parse. The field starts after "skip" bytes, and its length is "bytes". Returns:
+ * - READ_ON if the field fits into the ClientHello.
+ * - HELLO_NO_NAME if the ClientHello ends cleanly, with no further extension.
+ * - HELLO_UNREADABLE if the ClientHello is truncated.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -78,8 +78,8 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 }
 
 /*
- * Enters a TLS vector (a length-prefixed list) of this length, and prepares to read the vector's first field. The
- * parser ignores everything after the end of the vector.
+ * Starts parsing a TLS vector (a length-prefixed list) of "length" bytes. "field" is the vector's first field, and
+ * "bytes" is the size of that field. The parser will not read past the end of the vector.
  */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {
@@ -211,8 +211,8 @@ __noinline int hello_read(struct hello *hello)
 }
 
 /*
- * Whether the client has begun its ClientHello. A complete PROXY header does not count, because an upstream load
- * balancer sends that header even if the client sends nothing.
+ * Whether the client has sent any part of its ClientHello. A complete PROXY header is ignored, because it comes from an
+ * upstream load balancer and not from the client.
  */
 static __always_inline bool hello_has_begun(const struct hello *hello)
 {

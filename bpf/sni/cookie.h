@@ -26,9 +26,11 @@
 #define COOKIE_SACK 16
 
 /*
- * Decodes the client's rounded MSS from three bits of a SYN cookie. The rounded MSS is used only if the exact MSS is no
- * longer cached; see exact_mss_slot(). The eight possible values are packed into two constants, because an array would
- * need an extra BPF map. The lowest value, 48, is the smallest MSS that Linux sends.
+ * Returns the client's approximate MSS from a SYN cookie. This is the fallback if the exact MSS is no longer cached;
+ * see exact_mss_slot().
+ *
+ * Three bits of the cookie select one of eight values. The lowest, 48, is the smallest MSS that Linux sends. The values
+ * are packed into two integers, because an array would need an extra BPF map.
  */
 static __always_inline __u32 cookie_mss(__u32 cookie)
 {
@@ -49,11 +51,10 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns the length of a SYN cookie period in jiffies. A cookie is valid during the period in which it was issued, and
- * during the next period.
+ * Returns how often SYN cookies change, in jiffies. Cookies from the current and the previous period are valid.
  *
- * A period is at least as long as the ClientHello timeout, because the cookie may have to be checked when the
- * ClientHello arrives. That happens if the client's ACK was lost, or if the connection's table entry was evicted.
+ * A cookie must stay valid until the ClientHello timeout. Weir needs the cookie to accept the ClientHello if the
+ * handshake's final ACK was lost, or if the connection's table entry was evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -120,14 +121,14 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's byte stream, without needing connection state:
+ * Uses the SYN cookie to compute a segment's offset in the client's byte stream. Needs no connection state:
  *
- * 1. The segment acknowledges our SYN-ACK, so the cookie is the segment's acknowledgment number minus 1.
- * 2. Subtracting the keyed hash from the cookie's upper 24 bits gives the sequence number of the client's first byte.
- * 3. The offset is the distance from that number to the segment's sequence number, modulo 2^24.
+ *   cookie = segment's acknowledgment number - 1
+ *   start  = (cookie >> 8) - keyed hash           (the sequence number of the client's first byte)
+ *   offset = segment's sequence number - start    (modulo 2^24)
  *
- * A result of 0 means that this is the client's first segment and that its cookie is valid. An invalid cookie gives a
- * meaningless offset below 2^24, which is very unlikely to be 0.
+ * Returns 0 for a first segment with a valid cookie. An invalid cookie gives a random 24-bit offset, which
+ * is very unlikely to be 0.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

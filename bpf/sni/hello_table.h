@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The table of SNI-routed connections that are waiting for a target. Each entry (a "hello") buffers the bytes that the
- * client has sent. A client gets an entry only after a SYN cookie has verified its address. The table is
- * set-associative: a connection hashes to one set of entries, and a full set evicts its oldest entry. Most connections
- * need their entry for less than a millisecond, so attackers who hold entries open mostly evict each other.
+ * A hash table of the connections that are waiting for SNI routing to connect them to a target. Each entry (struct
+ * hello) buffers the client's first bytes.
  *
- * A set and its entries are read and written under the set's lock. The lock is not a bpf_spin_lock, because BPF forbids
- * function calls while such a lock is held.
+ * The table resists floods. A client gets an entry only after a SYN cookie has verified its address. A full bucket
+ * (struct hello_set) evicts its oldest entry. That entry is usually an attacker's, because most real clients finish
+ * within a millisecond.
  *
- * If a proxy loses its last SNI route, the handshakes that are in progress are reset.
+ * Every access to a bucket needs the bucket's lock. This is a custom lock, because BPF forbids function calls under a
+ * bpf_spin_lock.
+ *
+ * Removing a proxy's last SNI route resets its unfinished handshakes.
  */
 #ifndef WEIR_SNI_HELLO_TABLE_H
 #define WEIR_SNI_HELLO_TABLE_H
@@ -140,10 +142,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns a pointer to the saved SYN cookie of an evicted connection. The value is 0 if no cookie is saved.
+ * Returns the slot that holds the SYN cookie of an evicted connection. An empty slot holds 0.
  *
- * Weir saves the cookie only if the eviction discards acknowledged bytes. The client will not resend those bytes, so
- * the connection would hang. The cookie lets Weir recognize the client's next segment and answer with an RST.
+ * An eviction can discard bytes that Weir has already acknowledged. The client never resends them, so its connection
+ * would hang. In that case Weir saves the cookie, so that it can recognize the client's next segment and send an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -161,8 +163,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 /*
  * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
  *
- * The parameter "way" is the result of hello_find(). If the connection already has an entry, that entry is reused.
- * Otherwise the oldest free entry is taken. In a full bucket, the oldest entry is evicted.
+ * If hello_find() found an entry for the connection, "way" is its position, and this function reuses it. Otherwise the
+ * function takes the oldest free entry, or evicts the oldest entry if the bucket is full.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -175,8 +177,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * If this connection was evicted earlier, cancel its pending RST (see eviction_note()). The connection can
-	 * continue, because the client is resending all its data.
+	 * An earlier eviction may have discarded this connection's data and marked it for a reset; see eviction_note().
+	 * The client is now resending all that data, so remove the mark.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

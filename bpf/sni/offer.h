@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the TCP options that SNI routing offers in its SYN-ACK to a client. The target is not known at that time, but
- * the options must suit the target. Weir can translate a different window scale later. It cannot make up for a smaller
- * MSS or for missing SACK support.
+ * Chooses the TCP options for the SYN-ACK that SNI routing sends to a client. Weir must choose them before
+ * it knows the target. It can translate the window scale later, but the MSS and SACK must suit every target.
  *
- * So each proxy remembers for one day what its targets' SYN-ACKs contained:
+ * Each proxy therefore learns from its targets' SYN-ACKs, and remembers the result for one day:
  *
- * - It offers clients at most the smallest MSS that it has seen.
- * - It offers SACK only if no target has declined SACK. A client that uses SACK ignores duplicate ACKs without SACK
- *   blocks. If its target sent no such blocks, every lost packet would cost a retransmission timeout.
+ * - MSS: the proxy offers at most the smallest MSS of any target.
+ * - SACK: the proxy stops offering SACK if any target declines it. Even Linux declines SACK when it uses
+ *   SYN cookies and the SYN has no timestamp option.
  *
- * Even a Linux target declines SACK if it is using SYN cookies and the SYN has no timestamp option.
+ * A SACK mismatch would turn every lost packet into a retransmission timeout. The target would send
+ * duplicate ACKs without SACK blocks, and the client would ignore them.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -42,8 +42,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 /*
  * Records the MSS from a target's SYN-ACK. Later clients are offered at most this MSS.
  *
- * The MSS must be below both the Ethernet default and the client's MSS. If not, the function ignores it and returns
- * false. Some targets merely echo the client's MSS, and one client must not be able to lower the MSS for all clients.
+ * Records nothing and returns false if the MSS is at least the Ethernet default, or at least the client's MSS. In the
+ * second case, the target may just be echoing the client's value. Recording that would let one client lower the MSS for
+ * everyone.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -62,10 +63,12 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Remembers that a target declines SACK. Normally, this means that our SYN offered SACK and the SYN-ACK omits it.
+ * Records that a target declines SACK. There are two signs of this.
  *
- * After that, our SYNs stop offering SACK, so we watch window scaling instead. Linux declines both options while it
- * uses SYN cookies. As long as the target declines window scaling, we assume that it would decline SACK too.
+ * The direct sign: our SYN offered SACK, but the SYN-ACK omits it. Later SYNs then stop offering SACK.
+ *
+ * For those later SYNs, the sign is a SYN-ACK that declines window scaling. That works because Linux declines both
+ * options while it uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

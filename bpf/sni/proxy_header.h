@@ -26,8 +26,8 @@ static __always_inline bool may_begin_proxy_header(__u8 byte)
 }
 
 /*
- * Whether a byte differs from the PROXY protocol signature at this index. The signature is packed into integers at
- * compile time, because BPF would store a string constant in an extra read-only map.
+ * Whether "byte" differs from signature[index]. The loop packs the signature into two integers at compile time.
+ * Indexing the string directly would need an extra read-only BPF map.
  */
 static __always_inline bool breaks_signature(const char *signature, __u32 length, __u32 index, __u8 byte)
 {
@@ -40,8 +40,8 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 }
 
 /*
- * Reads the next byte of a PROXY header. When the header is complete, reader->at points past its end, which may be
- * beyond the bytes received so far.
+ * Parses one byte of a PROXY header. Returns PROXY_HEADER_COMPLETE as soon as the header's end is known, and sets
+ * reader->at to that end. A version 2 header states its length, so its last bytes may not have arrived yet.
  */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {

@@ -26,8 +26,8 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Stores the SNI route of a half-open flow under the flow's id. The flow's sequence offset must already be set. The
- * flow keeps its id when its handshake completes, so the route need not be stored again.
+ * Records the SNI route of a half-open flow. The caller must set the flow's sequence offset first. The record stays
+ * valid after the handshake, because the flow's id does not change.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

@@ -127,12 +127,12 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to "length" bytes, and cancels any pending checksum offload. The steps are:
+ * Resizes the packet to "length" bytes, and cancels any pending checksum offload. "transport" is the offset of
+ * the transport header.
  *
- * 1. Remove the first bytes of the transport header, which makes the kernel cancel the offload.
- * 2. Insert the same number of bytes again. Without this, step 3 fails on older kernels.
- * 3. Set the new length. The kernel may refuse to cut the packet before its transport header, which is at the offset
- *    "transport". In that case, cut the packet at that offset.
+ * 1. Remove the start of the transport header. This makes the kernel cancel the offload.
+ * 2. Insert as many bytes as were removed. Otherwise step 3 fails on older kernels.
+ * 3. Set the new length. If the kernel refuses a length below "transport", use "transport" as the length.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

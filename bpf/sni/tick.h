@@ -84,10 +84,10 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Triggers the timeout handler of each SNI connection whose timer has expired.
+ * Scans the SNI connections, and triggers the timeout handler of each one that is overdue.
  *
- * A packet that loops through a veth pair acts as the clock: each round trip calls this function once. If several
- * packets are looping, they share one scan position, state->cursor.
+ * This function runs periodically, because a packet circles through a veth pair and invokes it on every round. Each
+ * call resumes the scan at state->cursor, even if several packets are circling.
  */
 static __always_inline int tick(hook_context *context)
 {

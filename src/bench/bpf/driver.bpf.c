@@ -75,14 +75,13 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * The kernel runs this program many times on the same buffer, so the buffer still holds the previous run's
-	 * output. Prepare the buffer in three steps:
+	 * The kernel reuses one buffer for all runs, so the buffer still holds the previous output packet.
 	 *
-	 * - Restore the packet's start offset, because translation between IPv4 and IPv6 moves it. Every run does this,
-	 *   so that the empty baseline program has the same overhead.
-	 * - In the mode SOURCES_RECORD, save the NAT source address and port from the previous run's output. That run
-	 *   could not save them itself, because it ended in a tail call to the measured program.
-	 * - Write the next packet. In the mode SOURCES_REPLY, its destination is one of the saved addresses and ports.
+	 * 1. Reset the packet's start offset, which IPv4/IPv6 translation moves. Do this for every measured program,
+	 *    including the empty baseline, so that all have the same overhead.
+	 * 2. With SOURCES_RECORD, save the previous packet's NAT source address and port. This is the first chance to
+	 *    read them, because the tail call below does not return.
+	 * 3. Write the next packet. With SOURCES_REPLY, address it to a saved address and port.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

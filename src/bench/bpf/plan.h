@@ -30,7 +30,7 @@ enum pick {
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
-	SOURCES_REPLY = 2, /* send each frame to the recorded address and port, as a target's reply would */
+	SOURCES_REPLY = 2, /* simulate a target's reply to the address and port saved by SOURCES_RECORD */
 };
 
 struct plan {
@@ -43,17 +43,13 @@ struct plan {
 	__u32 answer_port_at;
 	__u32 mask; /* the number of flows minus 1; the number of flows must be a power of two */
 	__u32 pick; /* enum pick */
-	__u32 program; /* for driver.bpf.c: the index of the program to run */
+	__u32 program; /* The last 32 bits of the first flow's client address, in host byte order. */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	/*
-	 * The flow number of the last generated request. If replies are enabled and the top bit (PLAN_ANSWERS) is set,
-	 * the next frame is the reply to that request.
+	 * The first client address, in host byte order. For IPv6, this is the 32-bit word that varies between clients.
 	 */
 	__u32 client;
-	/*
-	 * The number of the flow that sent the last request. If the top bit (PLAN_ANSWERS) is set, no reply to that
-	 * request has been generated yet.
-	 */
+	/* The flow number of the last request. The top bit (PLAN_ANSWERS) is set until the reply is generated. */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;
@@ -115,10 +111,10 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the next frame's headers over the previous frame, which the measured program may have changed. Returns false
- * if the packet is too short.
+ * Writes the headers of the next test frame into the packet buffer. They must be rewritten each time, because the
+ * program under test may change them. Returns false if the packet is too short.
  *
- * "words" is the number of 64-bit words to write. It must be a constant, and must cover the ports.
+ * "words" is the length to write, in 64-bit words. It must be a constant, and large enough to include the port numbers.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * The baseline: a minimal NAT load balancer. It handles IPv4 without options, and has one LRU table in which a
- * connection's first packet creates two entries with fixed next hops. It has no states, expiry, drop reasons, IPv6 or
- * route lookup.
+ * A minimal NAT load balancer, used as the baseline in benchmarks. A connection's first packet adds two entries to an
+ * LRU table, one per direction.
+ *
+ * It supports only IPv4 without options, and uses fixed next hops. It has no connection states, expiry or drop reasons.
  */
 #include <linux/if_ether.h>
 #include <linux/in.h>

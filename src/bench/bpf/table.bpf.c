@@ -280,10 +280,10 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Gives each flow a random idle time below 0.5 s, to imitate steady traffic.
+ * Backdates each flow's timestamp by a random time below 0.5 s, to imitate steady traffic.
  *
- * A packet updates its flow's timestamp only if the timestamp is at least a second old. So no update is due in the
- * first 0.5 s of a benchmark run. After that, the updates are spread out instead of coming all at once.
+ * The data path refreshes a timestamp when it is a second old. With equal timestamps, all flows would be refreshed at
+ * once. With backdating, the refreshes are spread out, and begin 0.5 s into the benchmark run.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

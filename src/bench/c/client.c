@@ -94,8 +94,8 @@ static enum progress go_on(struct talk *talk, double until)
 }
 
 /*
- * Keeps the given number of connections in progress until the time "until". If the number is 0, opens no new
- * connection, and returns as soon as the current ones have ended.
+ * Runs the given number of concurrent connections until the deadline, replacing each one that ends. Pass 0 to just wait
+ * for the open connections to end.
  */
 static void run(int connections, double until)
 {

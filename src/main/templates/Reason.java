@@ -15,10 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /**
-         * The data path answered or absorbed the packet itself, because it cannot select a target until it has the SNI
-         * name.
-         */
+        /** The data path consumed or answered the packet while it was waiting for the TLS server name (SNI). */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

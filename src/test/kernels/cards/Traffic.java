@@ -127,7 +127,10 @@ final class Traffic {
         to.writeLong((long) what << 32 | count); // a single write, so that the request is one segment
     }
 
-    /** Uploads or downloads the bytes, and verifies them. A timeout closes the socket, to end a blocked write. */
+    /**
+     * Uploads or downloads the bytes, and verifies them. Socket writes have no timeout, so another thread closes the
+     * socket if the transfer takes too long.
+     */
     private static String transfer(InetSocketAddress server, byte[] bytes, boolean up) {
         int done = 0;
         try (Socket socket = connect(server)) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The dependencies between packages, as {@code docs/architecture.md} describes them. */
+/** Checks that the package dependencies follow the rules in {@code docs/architecture.md}. */
 class ArchitectureTest {
 
     /** Maps each top-level package to the packages that it may use. The highest layer comes first. */
@@ -159,8 +159,8 @@ class ArchitectureTest {
     }
 
     /**
-     * Asserts that the package dependencies have no cycle. Repeatedly removes each package that has no incoming or no
-     * outgoing dependency. Packages remain at the end only if there is a cycle.
+     * Asserts that the package dependencies have no cycle. A package cannot be in a cycle if it uses no other package,
+     * or if no package uses it. Removing such packages repeatedly must leave the graph empty.
      */
     private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
         Map<String, Set<String>> uses = new HashMap<>();

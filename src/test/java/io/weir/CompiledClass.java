@@ -17,11 +17,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A parsed class file, for tests of the program's structure. These tests would take ten times as long with a library
- * such as ArchUnit.
+ * A parsed class file, for the architecture tests. A library such as ArchUnit would make them ten times slower.
  *
  * @param name the binary name, such as {@code io.weir.model.Flow$Peer}
- * @param uses the binary names of Weir's classes that the file mentions: in code, signatures or annotations
+ * @param uses the binary names of all Weir classes that appear in this class's code, signatures or annotations
  */
 public record CompiledClass(String name, Set<String> uses, ClassModel model) {
 

@@ -114,7 +114,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void only_the_state_machine_header_changes_the_state_of_an_existing_flow() {
+    void only_the_state_machine_changes_the_state_of_an_existing_flow() {
         assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
         List<String> derived = SOURCES.keySet().stream()
                 .filter(file -> !file.equals("flow/state.h"))
@@ -134,8 +134,8 @@ final class DataPathArchitectureTest {
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         words.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // Use -Xclang for the second and later headers, so that one clang process compiles them all, each on its own.
-        // By default, clang starts one process per file.
+        // clang normally starts one process per file. Passing the extra headers with -Xclang makes it use a single
+        // process, which still compiles each header separately.
         words.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(words.toArray(String[]::new));

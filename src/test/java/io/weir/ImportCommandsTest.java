@@ -60,7 +60,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void the_import_command_with_the_vrrp_option_prints_only_the_new_keepalived_file() throws IOException {
+    void import_with_the_vrrp_option_prints_only_the_keepalived_configuration() throws IOException {
         assertThat(weir("import", "--vrrp", file("good", KEEPALIVED))).isZero();
         assertThat(out.toString())
                 .contains("vrrp_instance one", "weir_ready")

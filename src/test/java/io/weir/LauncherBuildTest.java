@@ -35,8 +35,7 @@ class LauncherBuildTest {
 
     /** The scripts in src/test/kernels call the launcher's functions to compile the BPF programs. */
     @Test
-    void the_launcher_defines_the_functions_that_the_kernel_test_scripts_call(@TempDir Path directory)
-            throws Exception {
+    void the_launcher_provides_the_shell_functions_for_the_kernel_tests(@TempDir Path directory) throws Exception {
         String script = """
                 bash -c '. src/launcher/host.sh; find_clang >/dev/null && missing_packages clang'
                 bash -c '. src/launcher/host.sh; . src/launcher/build.sh; type -t compile_bpf_directory test_class_path'
@@ -73,7 +72,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void after_a_failed_sudo_build_the_files_belong_to_the_checkout_owner(@TempDir Path directory) throws Exception {
+    void a_failed_sudo_build_leaves_no_files_owned_by_root(@TempDir Path directory) throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """
                 ROOT=$1 TARGET=$1/target SUDO_UID=1000 SUDO_GID=1000

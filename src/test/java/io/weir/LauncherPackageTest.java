@@ -9,10 +9,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the options of {@code ./weir package}, and its check that the installation tree runs on old systems. */
+/** Tests {@code ./weir package}: its options, and how it checks that the packaged files will run on old systems. */
 class LauncherPackageTest {
 
-    /** Shell setup. It defines {@code library NAME FUNCTION [OPTION…]}, which builds a library that calls FUNCTION. */
+    /**
+     * Runs before each test script. The shell function {@code library NAME FUNCTION [OPTION…]} builds a shared library
+     * that calls FUNCTION.
+     */
     private static final String PRELUDE = """
             set -euo pipefail; say() { echo "$*"; }; die() { echo "$*"; exit 1; }
             for file in host build package; do . src/launcher/$file.sh; done
@@ -42,7 +45,7 @@ class LauncherPackageTest {
     }
 
     @Test
-    void a_package_may_depend_on_libelf_zlib_and_its_bundled_libraries() throws Exception {
+    void packaged_binaries_may_link_against_libelf_zlib_and_bundled_libraries() throws Exception {
         assertThat(bash("""
                 library libown.so getpid -lelf -lz
                 library program getpid -L. -lown

@@ -79,7 +79,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_build_is_stale_only_if_a_source_is_newer_or_deleted(@TempDir Path tree) throws Exception {
+    void changing_or_deleting_a_source_file_makes_the_build_stale(@TempDir Path tree) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 . src/launcher/build.sh
@@ -268,15 +268,16 @@ class LauncherTest {
 
     /** The files belong to another user, but only root can enter their parent directory. */
     @Test
-    void as_root_the_launcher_accepts_any_source_tree_inside_a_private_directory(@TempDir Path tree) throws Exception {
+    void the_launcher_lets_root_build_another_users_files_if_only_root_can_reach_them(@TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");
     }
 
     /**
-     * The test copies the launcher without its helper scripts. So a launcher that gets past the ownership check fails
-     * with "No such file".
+     * The error "No such file" shows that the launcher skipped the check. The launcher then looks for its helper
+     * scripts, which this test does not copy.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

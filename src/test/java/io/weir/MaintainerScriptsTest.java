@@ -115,8 +115,8 @@ class MaintainerScriptsTest {
     }
 
     /**
-     * The service is stopped, but its BPF programs still forward traffic. Starting the service with an empty
-     * configuration would interrupt that traffic.
+     * In this test, BPF programs still forward traffic although the service is stopped. If the configuration has no
+     * proxies, starting the service would end that forwarding.
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
@@ -132,7 +132,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void an_installation_does_not_interrupt_a_data_path_that_uses_unpinned_tc_filters() throws Exception {
+    void installing_the_package_leaves_an_attached_tc_data_path_alone() throws Exception {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
@@ -143,7 +143,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void the_installer_does_not_start_the_systemd_unit_of_another_installation(String program, boolean starts)
+    void postinst_starts_the_service_only_if_its_unit_runs_the_packaged_binary(String program, boolean starts)
             throws Exception {
         // If ExecStart does not point to the packaged /usr/bin/weir, postinst must warn instead of starting the unit.
         Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
@@ -156,8 +156,8 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // Removing the package deletes only the file with the VIPs. Purging deletes all generated files. The operator's
-        // file stays.
+        // "remove" deletes only the file that assigns the VIP. "purge" deletes every weir-setup.conf. Both keep
+        // weir.conf, which the operator wrote.
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
@@ -190,7 +190,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void package_removal_uses_the_pin_path_setting_unless_it_is_commented_out(String before, boolean isTaken)
+    void removing_the_package_honors_the_pin_path_setting_but_ignores_comments(String before, boolean isTaken)
             throws Exception {
         Path pins =
                 Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();
@@ -229,7 +229,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void a_removal_in_a_chroot_leaves_the_data_path_of_the_host_alone() throws Exception {
+    void removing_the_package_in_a_chroot_does_not_detach_the_data_path_of_the_host() throws Exception {
         assertThat(run("prerm", Map.of("STATE", "active", "CHROOT", "0"), "remove"))
                 .isZero();
         assertThat(calls).isEmptyFile();

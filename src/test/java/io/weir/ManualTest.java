@@ -76,7 +76,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** Short names count too: a C file without its directory, or a Java class without ".java". */
+    /** A comment may omit the file's directory, and the extension ".java". */
     @Test
     void all_files_mentioned_in_comments_of_the_data_path_exist() throws IOException {
         try (Stream<Path> walk = Stream.concat(Files.walk(Path.of("bpf")), Files.walk(Path.of("src/main/java")))) {
@@ -96,7 +96,6 @@ final class ManualTest {
         }
     }
 
-    /** The parameters name the step-by-step guides in {@code docs}. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -44,7 +44,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void subscribeRoutes_is_unsupported_by_default() {
+    void the_default_implementation_of_subscribeRoutes_fails_as_unsupported() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -106,7 +106,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_reload_can_bind_the_metrics_to_an_overlapping_address_on_the_same_port() throws Exception {
+    void a_reload_can_move_the_metrics_port_between_loopback_and_the_wildcard_address() throws Exception {
         int port = freePort();
         for (String bind : List.of("127.0.0.1", "0.0.0.0", "127.0.0.1")) {
             write(WEB, ":metrics {:enabled true :bind \"" + bind + "\" :port " + port + "}");

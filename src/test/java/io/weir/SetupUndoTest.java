@@ -88,8 +88,7 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void undo_renames_the_state_files_that_the_restored_configuration_does_not_need(String before, String kept)
-            throws IOException {
+    void setup_undo_renames_state_files_that_are_no_longer_needed(String before, String kept) throws IOException {
         write("weir/weir.edn", before);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");
@@ -149,8 +148,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // The fixture passes a temporary directory as --etc. Such a directory may hold another host's configuration, so
-        // --undo must keep this host's state files.
+        // setup() passes --etc with a temporary directory. With --etc, the user may be editing the configuration of
+        // another host. So --undo must not delete the state files of this host.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

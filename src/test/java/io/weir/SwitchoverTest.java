@@ -62,7 +62,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_keeps_nginx_and_its_keepalived_check_if_nginx_has_an_http_block() throws IOException {
+    void setup_leaves_nginx_running_and_monitored_if_it_also_serves_http() throws IOException {
         write("keepalived/keepalived.conf", KEEPALIVED.replace("haproxy", "nginx"));
         Path nginx = write("nginx/nginx.conf", NGINX + "http { include sites-enabled/*; }\n");
 
@@ -86,7 +86,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void peer_none_sets_up_a_single_node() {
+    void setup_creates_no_cluster_if_the_peer_option_is_none() {
         switchOver("--peer", "none");
         assertThat(etc.resolve("weir/weir.edn"))
                 .content()
@@ -99,7 +99,7 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(err.toString()).contains("--shared needs the other node");
     }
 
-    /** Also checks that setup adds Weir's readiness check to keepalived.conf. */
+    /** This test also verifies that setup adds Weir's readiness script to keepalived.conf. */
     @Test
     void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {
         String keys = "A".repeat(43) + "=\n";
@@ -124,7 +124,7 @@ class SwitchoverTest extends SwitchoverFixture {
     }
 
     @Test
-    void setup_warns_about_the_nat_source_address_when_creating_a_cluster_but_not_when_joining() throws IOException {
+    void the_nat_source_address_warning_is_not_repeated_when_a_node_joins_the_cluster() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])

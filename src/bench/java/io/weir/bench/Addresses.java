@@ -28,7 +28,7 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
         return family == 4;
     }
 
-    /** Returns the same flows as a target sees them in full NAT mode, with translated source addresses. */
+    /** Returns the addresses that a target sees in full NAT: a NAT source address replaces the client's. */
     Addresses translated() {
         return new Addresses(family, bytes(v4() ? "172.17.0.0" : "fd21::"), vip, target);
     }

@@ -9,7 +9,10 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.concurrent.CompletableFuture;
 
-/** A client of the admin API, in the network namespace of the thread that created it. It uses one persistent connection. */
+/**
+ * An admin API client with one persistent connection. It connects from the network namespace of the thread that created
+ * it.
+ */
 final class AdminCalls implements AutoCloseable {
 
     private final HttpClient client =

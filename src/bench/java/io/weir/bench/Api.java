@@ -80,7 +80,7 @@ final class Api implements Part {
                         BpfProgram.ofId(Xdp.query(client).orElseThrow().programId());
                 Askers askers = new Askers(site.path(lane.role()), Core.of(1), ASKED)) {
             driver.install(PROGRAM, program);
-            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // no listener matches this frame's port
+            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // not a listener's port, so expect XDP_PASS
             Driver.Plan plan = Driver.Plan.of(Addresses.V4, client, 1 << 10, frame);
             Map<String, Turns.Turn> turns = new LinkedHashMap<>();
             Map.of("quiet", Optional.<String>empty(), "lb", Optional.of("lb"), STATUS, Optional.of(STATUS))

@@ -47,7 +47,7 @@ final class BenchObject implements AutoCloseable {
         try (BpfObject object = BpfObject.open(name, elf)) {
             sizes.forEach((map, entries) -> object.map(map).maxEntries(entries));
             shared.forEach((map, existing) -> object.map(map).reuse(existing));
-            // The objects of earlier releases have no global variable for the settings.
+            // Check that the global variable settings_value exists, because older Weir releases lack it.
             if (shared.containsKey(MapShape.SETTINGS) && new String(elf, ISO_8859_1).contains("settings_value")) {
                 object.globalVariables().reuse(shared.get(MapShape.SETTINGS));
             }

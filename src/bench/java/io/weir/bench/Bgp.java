@@ -79,8 +79,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // The run with 200 connections is a control. With many connections, the test client itself can
-                    // stall, which looks like a pause in Weir's forwarding.
+                    // Also measure with only 200 connections, for comparison. Under high load the test client itself
+                    // can stall, which looks like a pause in Weir.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);

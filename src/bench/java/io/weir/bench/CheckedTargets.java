@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Sets up the network and the server for a node that runs health checks on many targets. */
+/** Simulates many targets with a single nginx server, for benchmarks of health checks. */
 final class CheckedTargets {
 
     private static final String NGINX = """

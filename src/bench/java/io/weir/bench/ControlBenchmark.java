@@ -50,8 +50,8 @@ interface ControlBenchmark {
     }
 
     /**
-     * Returns the limit for one result row, as a ratio to the earlier {@link #release}. For example, 0.5 means that the
-     * current code's result may be at most half of the release's result. Returns empty if the row has no limit.
+     * Returns the highest allowed ratio of a result to the baseline {@link #release}'s result. For example, 0.5 allows
+     * at most half of the baseline. Returns empty if the row has no limit.
      */
     OptionalDouble limit(String row, int size);
 

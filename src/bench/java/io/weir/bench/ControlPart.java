@@ -56,8 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Keep the results to check how the time scales. For example, the results for size 100 are stored under the key
-        // 1,000, as the baseline for that size.
+        // Maps an input size to the results for a tenth of that size. Comparing the two shows how the run time scales.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -94,11 +93,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Runs the benchmark once on {@code checkout}, and adds the result to {@code rounds}. Tolerates a failure, because
-     * an older build may not support this workload size.
+     * Measures another Weir build once, and adds the result to {@code rounds}. An old build may fail because the
+     * workload is too large for it. A failure is fatal only for the baseline release, whose results the performance
+     * goals need.
      *
      * @return the error message, or an empty string on success
-     * @throws IllegalStateException if the baseline release fails. The performance goals depend on its results
+     * @throws IllegalStateException if the baseline release fails
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

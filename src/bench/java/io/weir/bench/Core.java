@@ -8,12 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the time that one CPU spends on the benchmark. It adds the CPU times of two threads: the calling thread and
- * this CPU's ksoftirqd. When the calling thread sends a packet, the kernel's work on the packet counts as that thread's
- * time. Other threads are not counted, so their load does not affect the result.
+ * Measures the benchmark's time on one CPU: the calling thread's CPU time plus that of ksoftirqd. This includes packet
+ * processing, which the kernel charges to the sending thread. Other threads do not affect the result.
  *
- * @param wall whether to use the wall clock instead. This is needed with CONFIG_IRQ_TIME_ACCOUNTING, where packet
- *     processing is not charged to any thread
+ * @param wall true to use the wall clock instead. A kernel with CONFIG_IRQ_TIME_ACCOUNTING needs this, because it does
+ *     not charge packet processing to any thread
  */
 record Core(int number, Path softirqs, boolean wall) {
 

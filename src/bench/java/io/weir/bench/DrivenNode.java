@@ -20,9 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A running Weir node that gets its packets from the XDP packet generator, {@link Driver}. The node is configured
- * without internal APIs, so the benchmark can also run other Weir versions. They only need to support the requested
- * forwarding mode.
+ * A running Weir node that gets its packets from the XDP packet generator, {@link Driver}. This class configures the
+ * node without internal APIs. So it can run any Weir version that supports the requested forwarding mode.
  */
 final class DrivenNode implements AutoCloseable {
 
@@ -140,8 +139,8 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The generator writes a client address and port into every frame, which would destroy this reply's NAT
-            // port. So make it write them into the unused source MAC address (offsets 6 and 10).
+            // The packet generator always writes a client address and port at two given offsets. This reply must keep
+            // its NAT port, so pass offsets 6 and 10, which lie in the unused source MAC.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -150,8 +149,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the SYN-ACK goes to a NAT source address. The packet generator sets only the last 32 bits of
-        // that address, so the packet template must already have the right IPv6 prefix.
+        // In full NAT, address the SYN-ACK to any one of the NAT source addresses. This sets the IPv6 prefix. The
+        // packet generator later fills in the last 32 bits of the address for each flow.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

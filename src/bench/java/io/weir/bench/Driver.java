@@ -33,9 +33,7 @@ final class Driver implements AutoCloseable {
         IGNORE,
         /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */
         RECORD,
-        /**
-         * Sends the frame as a target's reply: its destination is the NAT address and port saved by {@link #RECORD}.
-         */
+        /** Sends the frame as a reply, to the NAT address and port that an earlier {@link #RECORD} step saved. */
         REPLY
     }
 
@@ -47,10 +45,10 @@ final class Driver implements AutoCloseable {
     static final int TOGETHER = 2048;
 
     /**
-     * One packet that every flow sends.
+     * A template for one packet of each generated flow.
      *
      * @param answer an optional reply, which is injected after each request
-     * @param interfaceIndex the interface on which the packets arrive, in the calling thread's namespace
+     * @param interfaceIndex the ingress interface, in the calling thread's network namespace
      */
     record Step(Frame frame, Optional<Frame> answer, int interfaceIndex, Sources sources) {
         Step(Frame frame, int interfaceIndex) {
@@ -136,8 +134,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                // Send one extra packet when recording NAT source addresses. driver.bpf.c lags one packet behind, and
-                // would otherwise miss the last flow's address.
+                // driver.bpf.c records a packet's NAT source address only when it sends the next packet. So recording
+                // needs one extra packet at the end.
                 nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }

@@ -40,8 +40,8 @@ final class FailoverRows {
         }
 
         /**
-         * Creates an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. It sets no limit
-         * on how long connections may stall or fail.
+         * Creates an ECMP scenario: a SYN and its SYN-ACK can pass through different nodes. This scenario has no
+         * performance goals.
          */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);

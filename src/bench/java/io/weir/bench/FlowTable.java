@@ -52,21 +52,20 @@ final class FlowTable implements AutoCloseable {
     private final StructMemory walk;
 
     /**
-     * Loads the BPF programs of table.bpf.c, and makes them use existing maps.
+     * Loads the benchmark programs in table.bpf.c, which operate on existing BPF maps.
      *
-     * @param maps returns a map of Weir's data path by its name
-     * @param pairs the flow table of the baseline program, if its lookups should be measured too
+     * @param maps looks up one of Weir's maps by name
+     * @param pairs the baseline NAT program's flow table, for comparison; empty to measure only Weir
      */
     FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
         this(BenchObject.read("table"), maps, pairs);
     }
 
     /**
-     * Loads table.bpf.o from the given checkout of Weir. Each version needs its own object file, because the layout of
-     * the flow table can differ.
+     * Loads table.bpf.o from the given checkout of Weir, because the flow table's layout can differ between versions.
      *
-     * <p>All versions since commit f321f1a are supported, because the field offsets that {@link #add} uses have not
-     * changed.
+     * <p>The checkout must be at commit f321f1a or later. {@link #add} relies on field offsets that have been stable
+     * since then.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());
@@ -128,8 +127,8 @@ final class FlowTable implements AutoCloseable {
     /**
      * Adds established flows.
      *
-     * @param target the target index of all flows; used only if {@code targets} is 0
-     * @param targets how many targets share the flows, starting at index 0
+     * @param target the index of the target that gets all flows, unless they are spread
+     * @param targets N to spread the flows over the first N targets, or 0 not to spread them
      * @param jiffies the time of each flow's last packet
      * @param rest a callback that sets further fields of the flow record
      */

@@ -33,7 +33,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return tcp(net, false, net.target(), Addresses.TARGET_PORT, flags, sequence, acknowledgment);
     }
 
-    /** Builds a TCP segment from the client to the address {@code other}, or in reverse if {@code toOther} is false. */
+    /** Builds a TCP segment between the client and the address {@code other}. {@code toOther} gives the direction. */
     static Frame tcp(
             Addresses net,
             boolean toOther,

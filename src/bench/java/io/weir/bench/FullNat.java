@@ -130,8 +130,8 @@ final class FullNat implements Part {
                         address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
                 rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
                         .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
-                // The "direct" case bypasses the load balancers, so it uses the port that expects no PROXY header. It
-                // shows the highest rate that the client and the server can reach.
+                // The "direct" case is the baseline: the highest rate that the client and server can reach. No load
+                // balancer adds a PROXY header there, so it uses the server's plain HTTP port.
                 Row fresh = rates(
                         "new connection with a header for each request",
                         addresses,
@@ -160,8 +160,8 @@ final class FullNat implements Part {
     }
 
     /**
-     * Starts Weir in full NAT mode in the network namespace of {@code lane}. The namespace's name, "native" or "tc", is
-     * also used as Weir's {@code :xdp-mode}.
+     * Starts Weir in full NAT mode. {@code lane.role()} is "native" or "tc", and selects both the network namespace and
+     * the XDP mode.
      */
     private static WeirProcess weir(Site site, Site.Lane lane) {
         String proxy =

@@ -18,8 +18,8 @@ final class Generator implements AutoCloseable {
     private static final int CHUNK = 1 << 14;
 
     /**
-     * The wall-clock timeout of a burst, as a multiple of the burst's CPU time budget. It ends the burst if the thread
-     * gets little CPU.
+     * A burst normally ends when it has used its CPU time budget. On a busy host that could take long, so the burst
+     * also ends after 6 times that budget in wall-clock time.
      */
     private static final int TIMEOUT_FACTOR = 6;
 

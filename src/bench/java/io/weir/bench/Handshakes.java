@@ -18,12 +18,12 @@ final class Handshakes implements Part {
     private static final int SINGLE_FLOWS = 200;
 
     /**
-     * This benchmark runs three times as many rounds as usual. Many short rounds spread background noise more evenly
-     * over the configurations.
+     * Multiplies the usual number of rounds. The configurations take turns, so with more rounds, background noise
+     * affects them more evenly.
      */
     private static final int ROUNDS_FACTOR = 3;
 
-    /** One measurement of a node. The result is in nanoseconds per handshake. */
+    /** Runs one benchmark round on a node, and returns the nanoseconds per handshake. */
     private interface Turn {
         double on(DrivenNode node, int round) throws Exception;
     }

@@ -252,8 +252,8 @@ final class Http implements Part {
     }
 
     /**
-     * Measures the throughput of one TCP stream, first with NIC offloads off and then with offloads on. The second run
-     * skips the XDP setups, because with checksum offload a veth passes packets to XDP without valid checksums.
+     * Measures the throughput of one TCP stream, with and without NIC offloads. XDP is measured only without offloads,
+     * because checksum offload on a veth leaves the checksums incomplete.
      */
     private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));

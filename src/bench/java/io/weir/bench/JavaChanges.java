@@ -99,10 +99,7 @@ final class JavaChanges {
         return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
     }
 
-    /**
-     * Returns the large target list, with the last target's address changed to 172.20.8.{@code seed}. The first
-     * target's weight also depends on the seed.
-     */
+    /** Returns a variant of the large target list. The seed determines one target's address and another's weight. */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
     }

@@ -16,8 +16,8 @@ import java.util.stream.DoubleStream;
  * Measures the memory use of a busy node. The node has a full flow table, runs health checks, and serves Prometheus
  * scrapes and admin API requests.
  *
- * <p>The measured result was 203 MB. For comparison, {@link ManyTargets} measured 145 MB with 100 targets and 190 MB
- * with 1,600 targets.
+ * <p>In an earlier run, this node used 203 MB. The node in the {@link ManyTargets} benchmark used 145 MB with 100
+ * targets, and 190 MB with 1,600 targets.
  */
 final class Memory implements Part {
 

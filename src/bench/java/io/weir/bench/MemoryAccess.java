@@ -16,11 +16,11 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. It is the lower bound for a lookup in a large
- * table. A benchmark uses it as the baseline if there is no competitor or earlier release to compare with.
+ * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster.
+ * Benchmarks compare Weir with this latency if they have no other baseline.
  *
- * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
- *     virtual machine, which makes the performance goals too easy to meet
+ * @param hugePages whether the measurement used huge pages. Without huge pages, page table walks can double the latency
+ *     in a virtual machine. Weir's results then look better than they are
  */
 record MemoryAccess(double nanos, boolean hugePages) {
 
@@ -63,8 +63,7 @@ record MemoryAccess(double nanos, boolean hugePages) {
      * Measures the latency of one read from a BPF array, in nanoseconds. This includes TLB misses, because BPF maps do
      * not use huge pages.
      *
-     * @param records the number of cache lines to read; a power of two. They are spread over the array like the flows
-     *     in a flow table
+     * @param records the number of simulated flow records, which must be a power of two. Each is one cache line
      */
     static double inBpfArray(int bytes, int records) {
         int spacing = bytes / LINE_BYTES / records;

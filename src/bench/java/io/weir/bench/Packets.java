@@ -22,14 +22,14 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The sequence number offset and window scale of the benchmark's SNI-routed flows. The value 8 encodes Linux's
-     * usual window scale of 7. Weir offers clients a different scale, so it must convert the window in each reply.
+     * The TCP translation for the benchmark's SNI-routed flows. The target uses Linux's usual window scale of 7, which
+     * is stored as 8. Weir advertises another scale to the client, so it must convert the window in each reply.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     /**
-     * The performance goal for a packet that matches no listener, as a fraction of the main memory latency. For
-     * example, a latency of 100 ns allows 43 ns.
+     * The time budget for a packet that matches no listener, measured in main memory accesses. If one access takes 100
+     * ns, the packet may take 43 ns.
      */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
@@ -255,12 +255,12 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path rewrites a flow's timestamp if it is over a second old, which would distort the measurement. So
-        // with more than 1,024 flows, refresh the timestamps before each run, as steady traffic would.
+        // With more than 1,024 flows, refresh the flows' timestamps before each run, as steady traffic would. Otherwise
+        // the measurement would include extra writes, because the data path updates any timestamp older than a second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 
-    /** Measures how long the CPU waits for one flow record. */
+    /** Measures the memory latency of a random read from a BPF array that is as large as the flow table. */
     private static void memoryLatency(Consumer<Row> rows) {
         int tableBytes = new Sizes(CONNECTIONS).buckets() * FlowAbi.FlowBucket.LAYOUT.size();
         for (int flows : FLOWS.subList(1, FLOWS.size())) {

@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The time budget of a reload, per changed weight. The unit is the duration of one main memory access. */
+    /** For each changed weight, a reload may take as long as this many main memory accesses. */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

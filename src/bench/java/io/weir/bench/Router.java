@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * Three network namespaces in a chain: client, load balancer and backend. Generated packets have client addresses in
- * 10.0.0.0/8 and fd10::/64, so these prefixes are routed to the client.
+ * A benchmark network of three namespaces: client, load balancer and backend. The packet generator uses source
+ * addresses in 10.0.0.0/8 and fd10::/64, so replies to these prefixes are routed to the client namespace.
  */
 final class Router implements AutoCloseable {
 

@@ -25,8 +25,8 @@ record Samples(double... values) {
     }
 
     /**
-     * Returns the samples that lie within a distribution-free 95 % confidence interval for the median. Such an interval
-     * needs at least six samples. If there are fewer, all samples are returned.
+     * Returns the samples inside the median's 95% confidence interval. The method works for any distribution, but needs
+     * at least six samples. With fewer, it returns all samples.
      */
     Samples confidenceIntervalOfMedian() {
         // Drop the lowest and highest samples in pairs, and stop before the confidence falls below 95%. The confidence

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A test network with one client, one backend, and several load balancers between them. Each load balancer has its own
- * network namespace, called a {@link Lane}. So the load balancers can be measured alternately without restarts.
+ * A test network with several load balancers between one client and one backend. Each load balancer runs in its own
+ * network namespace ({@link Lane}), so a benchmark can switch between them without restarts.
  */
 final class Site implements AutoCloseable {
 

@@ -211,9 +211,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // Set the goal for the replication lag. At 50 connections/s, polling dominates the lag, so the goal is
-                // a fixed 10 ms. At higher rates, the machine's speed dominates, so the goal scales with the measured
-                // memory latency.
+                // At 50 connections/s, the lag comes mostly from polling, and must not exceed 10 ms. At higher rates,
+                // the lag depends on the machine's speed, so the limit is the time of 620,000 memory accesses.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

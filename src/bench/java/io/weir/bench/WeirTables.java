@@ -54,10 +54,7 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 500 targets of equal weight. */
     private static final int SLOTS = 65537;
 
-    /**
-     * The number of Maglev table slots per entry in the BPF map of target lists ({@code members}). Used to convert
-     * offsets between the two maps.
-     */
+    /** Divide a Maglev table's offset by this number to find its list of targets in the BPF map {@code members}. */
     private static final int SLOTS_A_MEMBER = 16;
 
     static final int TCP = 6;

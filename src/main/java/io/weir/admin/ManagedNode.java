@@ -95,7 +95,7 @@ public record ManagedNode(
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /** {@code source} or {@code hostname} selects a route. If both are empty, the default group is changed. */
+        /** Sets the weight in the route for {@code source} or {@code hostname}, or else in the default group. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
@@ -104,22 +104,22 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether standby mode will end at the next reboot, because it was forced and could not be saved to disk. */
+        /** Whether a reboot will end standby. This happens if a forced standby could not be saved to disk. */
         boolean endsWithReboot();
 
         /**
-         * Enters standby: waits until other nodes can take over the connections, then hands the VIPs over. Throws
-         * RefusedException (NOT_NOW) if no other node can take over.
+         * Enters standby: waits until other nodes can take over the connections, then hands the VIPs over.
          *
          * @param force whether to hand over without waiting
-         * @return the reason why traffic may still arrive in standby; empty if the VIPs have left this node
+         * @return empty if the VIPs have left this node; otherwise a warning that explains why traffic may still arrive
+         * @throws io.weir.engine.RefusedException with NOT_NOW if no other node can take over
          */
         Optional<String> begin(boolean force);
 
         void end();
     }
 
-    /** Replaces the whole running configuration. If a method throws {@link HttpError}, nothing has changed. */
+    /** Replaces the whole running configuration. A call that throws {@link HttpError} leaves it unchanged. */
     public interface Reload {
 
         ReloadView file(boolean dryRun);

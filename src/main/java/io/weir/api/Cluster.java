@@ -89,8 +89,8 @@ public interface Cluster {
     void broadcast(Decision decision);
 
     /**
-     * Removes a dead or departed node from the member lists of this node and its running peers. This clears the {@code
-     * peer_dead} alert. Throws RefusedException (NOT_NOW) unless the node is dead or has left. The default
+     * Makes this node and its running peers forget a node, which clears the {@code peer_dead} alert. The node must be
+     * dead or have left the cluster; otherwise this method throws RefusedException (NOT_NOW). The default
      * implementation throws RefusedException (UNSUPPORTED).
      */
     default void forget(NodeId node) {

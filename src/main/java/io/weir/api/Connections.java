@@ -7,8 +7,8 @@ import io.weir.stats.Cursor;
 import java.util.Optional;
 
 /**
- * The connections in the flow table. Each call scans the whole table, which is slow if the table is large. As an
- * exception, a request for the next page reuses the scan if it follows within 30 s.
+ * The connections in the flow table. Most calls scan the whole table, which is slow if the table is large. Paging
+ * reuses a scan if the next page is requested within 30 s.
  */
 public interface Connections {
 

@@ -15,7 +15,7 @@ public interface Dns {
 
     List<NameStatus> list();
 
-    /** Returns the DNS status of one proxy's targets. Throws RefusedException (UNKNOWN_PROXY). */
+    /** Returns the DNS status of a proxy's targets. An unknown proxy causes RefusedException (UNKNOWN_PROXY). */
     List<NameStatus> of(String proxy);
 
     /** The status of a host name; empty if no target has the name. */

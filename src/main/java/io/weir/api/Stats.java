@@ -38,9 +38,9 @@ public interface Stats {
             long totalBytesReverse) {}
 
     /**
-     * The traffic of each target since it was added to the data path. If a counter decreases, it has been reset.
+     * The traffic of each target since it was added to the data path. A counter decreases only when it is reset.
      *
-     * @param targets the traffic over all proxies, including removed targets
+     * @param targets each target's traffic, summed over all proxies. Removed targets are included
      * @param opened the number of new connections by proxy and target; zero counts are omitted
      */
     record TargetTraffic(Map<Endpoint, Traffic> targets, Map<ProxyTarget, Long> opened) {

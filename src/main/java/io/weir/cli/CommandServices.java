@@ -81,21 +81,21 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** Lists the problems that would keep the systemd service from starting. Empty if the service uses another file. */
+    /** Lists the reasons why the systemd service could not start. Empty if the service does not use {@code file}. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
-     * Lists the changes in a configuration file that the running node would refuse to reload. Returns an empty list if
-     * the file is neither the node's current file nor a replacement for it.
+     * Lists the changes in a configuration file that the running node would refuse to reload.
      *
-     * @param isReplacement whether the file is meant to replace the node's current file
+     * @param isReplacement whether the file is meant to replace the node's current file. If false, only the node's
+     *     current file is checked, and any other file gives an empty list
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 
     /** Returns one line for each requirement of the configuration that this host does not meet. */
     List<String> missingOnHost(Desired desired);
 
-    /** Lists problems of this host that affect only some clients, or that appear only in a failover. */
+    /** Returns warnings about this host's setup: problems that affect only some clients, or only a failover. */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** A {@link ShortConnection} is a JSON array: a row index, followed by up to this many values. */
+    /** The maximum number of fields in a {@link ShortConnection}, not counting its reference to an earlier row. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

@@ -37,8 +37,8 @@ public record StatusView(
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {}
 
     /**
-     * The counters of one target. They start at zero when the target is added. A target that is removed and added again
-     * keeps its counters if it still has open connections.
+     * A target's counters since it was added. Removing and re-adding the target resets them, unless it still has open
+     * connections.
      *
      * @param targetId the address and port, as in {@code 10.0.0.1:8080}
      * @param opened the total number of connections

@@ -23,15 +23,15 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Sends the messages of the scalecube membership library over Weir's links. Sending never blocks, and messages may be
- * lost, because scalecube does not need reliable delivery.
+ * Carries the messages of the scalecube membership library over Weir's cluster connections. Sending never blocks. It
+ * may lose messages, which scalecube tolerates.
  *
- * <p>This class also copies scalecube's periodic member list to a few unreachable peers. This reunites a partitioned
- * cluster even without a seed node.
+ * <p>Whenever scalecube sends its periodic member list, this class also tries to send the list to a few lost peers. A
+ * split cluster can therefore reunite without a seed node.
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed address. Without it, scalecube would stop sending its member list when this node is alone. */
+    /** A dummy seed node. It keeps the scalecube library sending its member list even if this node has no peers. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
@@ -52,8 +52,8 @@ final class LinkTransport implements Transport {
     private volatile boolean stopped;
 
     /**
-     * @param resolver maps a member's alias, such as a VIP, to the member's advertised address
-     * @param missing returns the next few unreachable peers to contact
+     * @param resolver finds a peer's advertised address, given another address that reaches it, such as a VIP
+     * @param missing supplies a few unreachable peers, which this transport then tries to contact
      */
     LinkTransport(
             PeerAddress address,

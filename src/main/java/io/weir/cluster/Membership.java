@@ -85,7 +85,7 @@ public final class Membership implements AutoCloseable {
                 changes);
     }
 
-    /** @throws IllegalStateException if this host lacks a resolvable name or an address that peers can reach */
+    /** Throws IllegalStateException unless this host's name resolves and it has an address to advertise to peers. */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
         AdvertisedAddress.of(AdvertisedAddress.bound(settings));

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The classes that messages between nodes may contain. For security, a message can never load a class by name. It
- * refers to every class by an index in this list, even in the objects of the scalecube membership library.
+ * The classes that cluster messages may contain, including those of the scalecube membership library. A message
+ * identifies a class by its index in this list, so an attacker cannot load an arbitrary class by name.
  */
 final class MessageAllowlist {
 
@@ -139,7 +139,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether this class serializes ints only as collection sizes. If so, the reader rejects oversized ints. */
+    /** Whether every serialized int of this type is a collection size, and so must not exceed the remaining bytes. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

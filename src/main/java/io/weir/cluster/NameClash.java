@@ -25,9 +25,7 @@ final class NameClash {
 
     private volatile Optional<PeerAddress> older = Optional.empty();
 
-    /**
-     * Whether this node must leave because a node with the same name started first. Returns true only the first time.
-     */
+    /** Whether this node must leave. Of two nodes with the same name, the newer leaves. Returns true only once. */
     synchronized boolean mustLeave(Identity self, Identity other) {
         Duration lead = other.age().minus(self.age());
         boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0

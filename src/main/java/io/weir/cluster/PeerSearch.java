@@ -28,8 +28,8 @@ final class PeerSearch {
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);
 
     /**
-     * How long to wait for an expected peer to join. An open port does not prove that a peer will join: the port may
-     * belong to a stopped process, to another program, or to a node whose name is already in use.
+     * How long to wait for a peer to join. Even a peer with an open port may never join: its process may be frozen, its
+     * node name may be taken, or another program may own the port.
      */
     static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
 

@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Makes drains wait for a departed peer's flows. {@code held} tells whether they still need a new owner. */
+    /** Sets the test for whether a departed peer has flows that no node has taken over yet. Drains wait for them. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

@@ -94,7 +94,7 @@ final class Swim implements AutoCloseable {
         return Math.toIntExact(duration.toMillis());
     }
 
-    /** Checks that this host's name resolves, because scalecube looks it up even if it is given an address. */
+    /** Checks that this host's name resolves. The scalecube library needs that even when given an IP address. */
     static void requireHostName() {
         try {
             InetAddress.getLocalHost();

@@ -142,8 +142,8 @@ public final class Changes {
     }
 
     /**
-     * Indexes routes or targets by name. To save work, skips an item if both lists have it at the same position. Names
-     * are unique within a list, so such an item cannot be part of a change.
+     * Indexes the routes or targets in {@code maps} by their unique names. To save work, omits items that are obviously
+     * unchanged, because {@code other} has the same item at the same position.
      */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();

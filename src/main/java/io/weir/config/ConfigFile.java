@@ -133,8 +133,8 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // Report a better error if the file is JSON or lacks a quote. Such files can parse as EDN, and then fail in
-            // misleading ways.
+            // A JSON file, or a file with a missing quotation mark, can still be valid EDN. The resulting error is
+            // misleading, so report the real cause instead.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> SyntaxHints.missingQuotes(document).findFirst())
                     .map(error -> ConfigException.of(fileName, error))
@@ -210,8 +210,8 @@ public final class ConfigFile {
     }
 
     /**
-     * Warns about unusable target files. Reads them only if the configuration is a local file, because other
-     * configurations may be untrusted.
+     * Warns about target files that cannot be used. Skips the check if the configuration did not come from a local
+     * file, because an untrusted configuration must not make Weir read files.
      */
     private List<ConfigFinding> unusableTargetFiles() {
         if (path.isEmpty()) {
@@ -234,7 +234,7 @@ public final class ConfigFile {
                 .toList();
     }
 
-    /** Returns the location of each target file, by its path within the configuration. */
+    /** Finds the files that list targets. Returns a map from each file's configuration key to its file name. */
     Map<String, String> targetFiles() {
         Map<String, String> files = new TreeMap<>();
         if (desired.proxies().stream().anyMatch(TargetSource::isUsedBy)) {

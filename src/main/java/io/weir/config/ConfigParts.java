@@ -24,12 +24,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a configuration, or a part of one, that an API client sends as JSON. It is validated like a configuration
- * file. Paths in error messages are relative to the parsed part. The output of {@link ConfigTree} parses back to an
- * equal value.
+ * Parses and validates a configuration, or a part of one, that an API client sends as JSON. The rules are the same as
+ * for a file. Invalid input causes a {@link ConfigException}, with paths relative to the parsed part.
  *
- * <p>The input is a tree of maps with string keys, lists, strings, numbers, booleans, and {@code Optional.empty()} for
- * null, such as {@link ConfigTree} produces. For invalid input, every method throws a {@link ConfigException}.
+ * <p>This class is the inverse of {@link ConfigTree}. The input is a tree of string-keyed maps, lists, strings, numbers
+ * and booleans. {@code Optional.empty()} stands for JSON's null.
  */
 public final class ConfigParts {
 

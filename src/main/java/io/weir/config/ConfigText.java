@@ -66,7 +66,7 @@ public final class ConfigText {
         }
     }
 
-    /** Prints a map or list. {@code printer} is called with each value and its offset from the opening bracket. */
+    /** Prints a map or list. {@code printer} prints each value, and is told how many columns to indent it by. */
     private void items(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
         boolean isMap = value instanceof Map<?, ?>;
         text.append(isMap ? '{' : '[');

@@ -26,8 +26,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * Returns an error for each file path or command that {@code wanted} adds or changes. Resetting a path to its
-     * default is allowed.
+     * Checks that an admin API request does not add or change any file path or command. Returns the errors by setting.
+     * A request may reset a path to its default.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
@@ -54,7 +54,7 @@ public final class FilePaths {
         return "only the configuration file may name " + subject + ": write it there and run 'weir reload'";
     }
 
-    /** Returns an error if the requested targets refer to a target file that no running proxy uses yet. */
+    /** Returns an error if an API request names a new target file. Only files already in use are allowed. */
     public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
         String advice = settings.revisions()
                 ? ": add it with 'weir edit' or 'weir apply'"

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 public final class KeyTable {
 
     /**
-     * The configuration sections that have their own table, by heading. Other sections, such as {@code :listen}, are
-     * listed in their parent's table.
+     * Maps each table's heading to the configuration section that it documents. A section without its own table, such
+     * as {@code :listen}, appears in its parent's table.
      */
     private static final Map<String, Structure<?>> TABLES = tables();
 
@@ -45,8 +45,8 @@ public final class KeyTable {
     /**
      * A table row that describes one configuration key, in Markdown.
      *
-     * @param key the key, preceded by the keys of its enclosing maps, as in {@code :listen :port}
-     * @param missing the text of the "default" column: what applies if the key is missing, and the allowed range
+     * @param key the key's full path, such as {@code :listen :port}
+     * @param missing the text for the "default" column, which gives the key's default and allowed range
      */
     public record Row(String key, String meaning, String missing) {}
 

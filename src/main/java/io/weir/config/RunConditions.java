@@ -40,8 +40,8 @@ public final class RunConditions {
     }
 
     /**
-     * Refuses a cluster that has neither a keyring nor {@code :insecure}, unless it binds to a loopback address. The
-     * parser cannot check this, because some published example files lack both settings and must still parse.
+     * A cluster on a non-loopback address needs a keyring or {@code :insecure}. This check is not in the parser,
+     * because some published example files break the rule and must still parse.
      */
     private static void requireKeyring(Cluster cluster, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();

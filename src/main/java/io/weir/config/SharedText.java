@@ -80,8 +80,8 @@ public final class SharedText {
     /**
      * Parses the cluster-wide part of a configuration, and adds this node's local settings.
      *
-     * <p>Looks for the content of each :allow or :deny file first in {@code text}, which may embed a copy, then in
-     * {@code known}, and then on disk.
+     * <p>An :allow or :deny file is read from disk only if there is no copy of it. A copy embedded in {@code text}
+     * takes precedence over a copy in {@code known}.
      *
      * @param own this node's local settings, which {@code text} must not contradict
      * @param lists the only directory from which files may be read, because {@code text} is untrusted
@@ -210,8 +210,8 @@ public final class SharedText {
     }
 
     /**
-     * Derives the configuration file for a new cluster peer from this node's file. Host-specific values are removed. So
-     * are the proxies and the cluster-wide settings, which the peer receives from the cluster.
+     * Turns this node's configuration file into a file for a new peer, without host-specific values. It also omits the
+     * proxies and the cluster-wide settings, because the peer receives them from the cluster.
      */
     public static String forPeer(String file, Settings settings, Cluster.Seed self, Path keyring) {
         Map<String, Object> before = ShortTree.of(settings, "cluster"::equals);

@@ -105,7 +105,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return lists;
     }
 
-    /** Returns the :allow and :deny files whose contents are not embedded in this valid configuration text. */
+    /** Returns the :allow and :deny files that a configuration refers to but does not embed. The text must be valid. */
     public static List<Path> missingIn(String text, String name) {
         Map<Path, StoredList> embedded = in(text, name);
         Set<Path> files = new LinkedHashSet<>();

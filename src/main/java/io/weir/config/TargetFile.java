@@ -145,8 +145,8 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the file seems cut off: its last port is a prefix of a known port, as 80 is of 8080. A missing final
-     * newline alone proves nothing, because many programs omit it.
+     * Whether the file's last port looks cut off. For example, the file ends in ":80", but a known target has port
+     * 8080. A missing final newline is not enough evidence, because many programs omit it.
      */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

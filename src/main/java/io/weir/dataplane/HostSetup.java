@@ -108,7 +108,8 @@ final class HostSetup {
     }
 
     /**
-     * Whether to enable the kernel's IP forwarding: true if a listener uses plain NAT, or if there is no listener yet.
+     * Whether to enable the kernel's IP forwarding. Only plain NAT needs it, but it is also enabled while there are no
+     * listeners yet.
      */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;

@@ -118,8 +118,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Loads the BPF programs, reuses or creates the pinned maps, and replaces any attached programs. If nothing was
-     * pinned, verification may continue in the background: see {@link #awaitPrograms}.
+     * Loads the BPF programs, and replaces any that are attached. Reuses the pinned maps if they exist. Otherwise
+     * creates them, and may return before the BPF verifier has finished; see {@link #awaitPrograms}.
      *
      * @param listening the names of the client-facing interfaces
      * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
@@ -211,7 +211,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return sniRouting.refusal();
     }
 
-    /** Updates the attachments and routes, and invalidates the cached next hops, which otherwise last for a second. */
+    /** Updates the attachments and routes. Cached next hops expire at once, instead of after the usual second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -241,10 +241,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));
     }
 
-    /**
-     * Splits the source NAT port range into {@code shares} parts. This node uses the part with index {@code share}.
-     * Thread-safe.
-     */
+    /** Sets this node's share of the NAT source ports: part number {@code share} out of {@code shares}. Thread-safe. */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);
     }
@@ -257,8 +254,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // Neither counter covers all connections, so use the larger one. active() omits connections that are idle
-            // past their timeout, and open() omits closing connections.
+            // Both counters can be too low, so take the larger. active() misses connections that have timed out, and
+            // open() misses connections that are closing.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // Return at least 1 if a peer's flow uses the target, because this node may take over the flow.

@@ -64,7 +64,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether any listener translates between IPv4 and IPv6. If so, even targets on this host need source NAT. */
+    /** Whether any listener translates between IPv4 and IPv6, which needs source NAT even for local targets. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -76,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * Gives local targets a NAT source address if the listener translates between IPv4 and IPv6. After a restart, call
-     * this for every listener first, or {@link #startRouting} will clear those addresses.
+     * Enables source NAT for targets on this host, if the listener translates between IPv4 and IPv6. On restart, call
+     * this for all listeners before {@link #startRouting}, or these targets lose their NAT source addresses.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -105,8 +105,8 @@ final class SourceNat {
     }
 
     /**
-     * Creates the index of NAT source ports. Flows replicated from peers may need it before this node has a full NAT
-     * listener.
+     * Creates the index of NAT source ports. Even a node without full NAT listeners needs the index, if its peers
+     * replicate full NAT flows to it.
      */
     synchronized void createPortIndex() {
         try {
@@ -118,7 +118,7 @@ final class SourceNat {
         }
     }
 
-    /** Finds each target's NAT source address. Also lets BPF programs look up routes even if ip_forward is 0. */
+    /** Chooses each target's NAT source address, and makes BPF route lookups work without ip_forward. */
     synchronized void startRouting() {
         if (!isStarted) {
             targets.putAll(tables.targets().read());

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Marks the targets that are backups because of their SRV priority. The marks are stored with a group's list of
- * targets, because {@link TargetStatus} is part of the Java API and cannot get a new field.
+ * Records which targets are backups because of their SRV priority. {@link TargetStatus} is public API and cannot get a
+ * new field, so this information is attached to the list of targets instead.
  */
 public final class BackupMarks {
 

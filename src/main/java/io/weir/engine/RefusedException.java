@@ -62,7 +62,7 @@ public final class RefusedException extends RuntimeException {
         return refused;
     }
 
-    /** The proxy that was passed to {@link #unknownProxy} or {@link #unknownTarget}; otherwise empty. */
+    /** The proxy's name. Only {@link #unknownProxy} and {@link #unknownTarget} set it. */
     public Optional<String> proxy() {
         return proxy;
     }
@@ -90,7 +90,7 @@ public final class RefusedException extends RuntimeException {
         return refused;
     }
 
-    /** How long to wait before retrying, as freed map space is not reusable at once; 0 if waiting cannot help. */
+    /** The time until freed BPF map space can be reused, so that a retry may succeed; 0 if waiting cannot help. */
     public long retryAfterMs() {
         return retryAfterMs;
     }

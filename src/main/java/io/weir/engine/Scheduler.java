@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs background tasks until it is closed. A task's exception is logged, and the task runs again.
+ * Runs background tasks repeatedly. If a task throws, the scheduler logs the exception and runs the task again.
  *
- * <p>Each task has its own platform thread, so a blocked task delays no other task. This thread inherits the network
- * namespace of the caller that adds the task. A pooled or virtual thread would not inherit it.
+ * <p>Each task has its own platform thread, so tasks cannot block each other. Unlike a pooled or virtual thread, a new
+ * platform thread also inherits the caller's network namespace.
  *
- * <p>Code that needs one-time timers, a work queue, or a shutdown with a timeout uses its own thread or executor.
+ * <p>For one-time timers, work queues or a shutdown timeout, use a separate executor.
  */
 public final class Scheduler implements AutoCloseable {
 
@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Queue an empty task and join it, to wait for the running task. The executor's close() also waits, but it
-            // would interrupt the task if this thread were interrupted.
+            // Wait for the running task by queuing an empty task behind it. Do not rely on the executor's close(),
+            // which would pass an interrupt of this thread on to the running task.
             CompletableFuture.runAsync(() -> {}, job.thread()).join();
             job.thread().close();
         }

@@ -184,8 +184,8 @@ public record Snapshot(
     }
 
     /**
-     * Whether this snapshot holds the same ProxyStatus instances as {@code others}. Snapshots share these instances
-     * until something other than a counter changes.
+     * Whether the proxies are unchanged, apart from their counters. Comparing references is enough, because a new
+     * snapshot reuses the ProxyStatus objects of unchanged proxies.
      */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         return proxies.size() == others.size()

@@ -13,12 +13,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The retry timer for ownership conflicts, where both nodes claim a flow. This node gives up a flow only after 2 s
-     * without packets, so the first retry waits a little longer than that.
+     * The timer for requesting a flow again when both nodes claim to own it. The first delay must exceed 2 s, because
+     * this node gives up ownership only after the flow has been idle for 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** Marks each bucket that holds a flow claimed by both nodes. Uses this node's bucket numbers, not the peer's. */
+    /** The hash buckets with flows that both nodes claim. The bucket numbers are this node's, not the peer's. */
     private BitSet contestedHere = new BitSet();
 
     /**

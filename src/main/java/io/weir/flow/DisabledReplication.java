@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The stub that runs if flow replication is disabled. It sends SILENCE frames, which tell peers to drop their replicas
- * of this node's flows. It repeats SILENCE if a peer keeps replicating, because that peer may have missed the frame.
+ * Used when flow replication is disabled. It sends each peer a SILENCE frame, which makes the peer drop its replicas of
+ * this node's flows. If a peer keeps replicating, it may have missed that frame, so the frame is sent again.
  */
 public final class DisabledReplication implements Replication {
 

@@ -153,11 +153,11 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle TCP connections after a peer reconnects. While disconnected, the peer may have forwarded their FINs
-     * without telling this node.
+     * When a peer reconnects, probes the idle TCP connections to find any that have closed. Their FINs may have passed
+     * through the peer while it could not report them.
      *
-     * <p>The probes wait until the peer has acknowledged all of this node's flows. Otherwise the peer could forward a
-     * probe's reply without NAT, and the client would send an RST.
+     * <p>The peer must first receive all of our flows, because a probe's reply may pass through it. Without the flow,
+     * the peer would skip NAT, and the client would send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
@@ -239,7 +239,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // no peer has the full table yet, so every flow is unprotected
+                .orElseGet(own::count); // count all flows, because no peer has received the full table yet
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {

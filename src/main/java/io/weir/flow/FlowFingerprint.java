@@ -70,8 +70,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Returns the index of each flow's last occurrence, in ascending order. The hash table is hand-written, because a
-     * Map would box millions of values.
+     * Deduplicates flows, keeping the last occurrence. For example, [A, B, A] yields the indices [1, 2]. Uses its own
+     * hash table, because a Map would box millions of values.
      */
     static int[] lastOfEach(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];

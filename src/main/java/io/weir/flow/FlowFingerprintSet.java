@@ -24,7 +24,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table; 0 is a free slot. An entry's lowest bit is the mark for {@link #sweep}. */
+    /** An open-addressing hash table; 0 is a free slot. {@link #sweep} detects stale entries by their low bit. */
     private Slots slots = new Slots(MIN_SLOTS);
 
     private BitSet flagged = new BitSet();
@@ -103,8 +103,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Marks the flows with these fingerprints. Marks cost one bit of heap per slot. A flow loses its mark when it is
-     * replaced or removed, or when {@link #unflag} clears the mark.
+     * Flags these flows until they are replaced, removed or {@link #unflag unflagged}. The flags take one bit of heap
+     * per slot.
      */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {

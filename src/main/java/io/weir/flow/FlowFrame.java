@@ -28,8 +28,8 @@ sealed interface FlowFrame {
 
     /**
      * @param number the frame's sequence number in the stream, starting at 1
-     * @param millis the low 32 bits of the sender's clock when it began to build the frame. The value is meaningful
-     *     only relative to other frames
+     * @param millis when the sender began to build the frame (the low 32 bits of its clock). Only the difference
+     *     between two frames' times is meaningful
      */
     record Head(int stream, int number, int millis) {}
 
@@ -42,7 +42,7 @@ sealed interface FlowFrame {
      */
     record Hello(Head head, long table, long secret) implements OwnerFrame {}
 
-    /** Starts a transfer of all flows in these hash buckets. Updates of any flow may arrive during the transfer. */
+    /** Announces that all flows in these hash buckets will be sent. Normal flow updates continue in the meantime. */
     record Begin(Head head, BitSet buckets) implements OwnerFrame {}
 
     /** Carries opened and closed flows, in the order in which the events occurred. */

@@ -37,7 +37,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** Returns the lowest frame version that can encode this flow. Versions 2 to 5 each added one {@link FlowKind}. */
+    /** Returns the lowest frame version for this flow. The first four {@link FlowKind}s need versions 2 to 5. */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {
             return NEWEST_VERSION;

@@ -2,8 +2,8 @@
 package io.weir.flow;
 
 /**
- * Classifies flows by the feature that a node must support to take them over. The constants are ordered from the oldest
- * feature to the newest, so a Weir version that supports one kind also supports all kinds before it.
+ * The feature that a node needs in order to take over a flow. Older features come first. For example, a Weir version
+ * that supports DIRECT also supports PLAIN, SPLICED and TRANSLATED.
  */
 public enum FlowKind {
     PLAIN,

@@ -24,7 +24,7 @@ record FlowOwners(
         outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
     }
 
-    /** Reports that a flow has opened or closed. {@code at} is the time at which the data path reported that. */
+    /** Tells the peers that a flow has opened or closed. {@code at} is the time of the data path's event. */
     void changed(boolean open, FlowRecord flow, long at, long now) {
         if (outgoing.isEmpty()) {
             return;
@@ -51,8 +51,8 @@ record FlowOwners(
     }
 
     /**
-     * Handles a new flow that reuses an old flow's addresses and ports. Peers normally just overwrite their replica. A
-     * peer whose version does not support the new flow is told to close the old flow instead.
+     * Handles a new flow with the same addresses and ports as an old flow. A peer running an older version may not
+     * support the new flow's kind, and would keep its stale replica. So tell such peers that the old flow has ended.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
@@ -70,7 +70,7 @@ record FlowOwners(
         return index.contains(flow);
     }
 
-    /** Returns the newest flow kind that a peer supports. Assumes that a disconnected peer supports all kinds. */
+    /** Returns the newest {@link FlowKind} that a peer can take over, or NEWEST if the peer is not connected. */
     FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.link.holds();

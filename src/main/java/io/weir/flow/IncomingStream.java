@@ -96,7 +96,7 @@ final class IncomingStream {
             return;
         }
         checksumMatches = false;
-        // Request checksums only in the LIVE state. Otherwise the peer sends them anyway, after its next transfer.
+        // The other states need no request, because the peer's next transfer of flows will end with a checksum.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -109,7 +109,7 @@ final class IncomingStream {
         } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
         } else if (state == State.LOST || state == State.SILENT) {
-            // Request a new stream. Even if the peer disabled replication (SILENT), it is now sending again.
+            // The stream was lost, or the peer has turned replication back on. Ask for a new stream.
             sendRestartRequest(frame.stream(), now);
         } else if (frame.stream() == stream) {
             apply(frame, now);

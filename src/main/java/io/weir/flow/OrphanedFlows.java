@@ -10,18 +10,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Takes over the flows of a node that is gone, called the owner. This happens in two steps:
+ * Takes over the flows of a peer that is gone.
  * <ol>
- * <li>The remaining nodes divide the flows by rendezvous hashing, and each node takes over its share. If another node
- *     then dies, the flows are divided again.
- * <li>Each node waits for {@link Replication#ABSENCE}, and then takes over all flows that are left. So no flow is lost,
- *     even if the nodes had different views of the cluster. This step, including the wait, repeats until no flow is
- *     left, at most 20 times.
+ * <li>If the peer shut down cleanly or was missing at startup, wait for 30 s ({@link Replication#ABSENCE}). It
+ *     may still be forwarding, or may return. Do not wait for a dead peer.
+ * <li>Take over this node's share of the flows, chosen by rendezvous hashing. Repeat this if another node dies.
+ * <li>After another 30 s, take over all remaining flows. Flows can remain if the nodes had different views of
+ *     the cluster. This step is tried up to 20 times, 30 s apart.
  * </ol>
  *
- * <p>If the owner is dead, step 1 runs at once. If the owner shut down cleanly, or was missing when this process
- * started, step 1 is delayed by {@link Replication#ABSENCE}. Such an owner may still be forwarding, or may return.
- * If the owner returns, the remaining steps are cancelled.
+ * <p>The takeover stops if the peer returns.
  */
 final class OrphanedFlows {
 
@@ -34,8 +32,8 @@ final class OrphanedFlows {
     private final Map<NodeId, Absentee> absentees = new TreeMap<>();
 
     /**
-     * @param shared whether this node has already taken over its share of the absent node's flows
-     * @param tries the attempts left to take over the remaining flows. An attempt fails if the flow table is full
+     * @param shared whether the absent node's flows have already been divided among the live nodes
+     * @param tries how many more times to try taking over leftover flows. A try fails if the flow table is full
      */
     private record Absentee(boolean shared, int tries, long due) {}
 
@@ -59,8 +57,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The node "other" left earlier, and "owner" may have died before taking over its share of that node's
-                // flows. So distribute those flows again.
+                // Also redistribute the flows of nodes that left earlier. The node that just died may not have taken
+                // over its share of them yet.
                 claim(other, survivors);
             }
         });

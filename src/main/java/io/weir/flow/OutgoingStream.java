@@ -6,20 +6,18 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A stream has these states:
+ * Replicates this node's flows to one peer. Times are in nanoseconds, and no method blocks. The states are:
  * <ul>
  * <li>HELLO_SENT: waits for the peer to acknowledge the HELLO frame.
- * <li>WAITING: waits for the next scan of this node's flow table.
- * <li>SYNCING: the scan sends all flows. The stream then becomes LIVE.
- * <li>LIVE: sends flow events, such as the opening or closing of a flow.
- * <li>REPAIRING: a later scan resends some flows. The stream then becomes LIVE again. Flows are grouped into hash
- *     buckets, and the peer requests the buckets whose checksums differ from its own.
+ * <li>WAITING: waits for the next scan of the flow table.
+ * <li>SYNCING: sends every flow that the scan finds, and then becomes LIVE.
+ * <li>LIVE: sends flow events, such as opens and closes.
+ * <li>REPAIRING: resends the hash buckets in which the peer found a checksum mismatch, and then returns to LIVE.
  * </ul>
  *
  * <p>The stream restarts from HELLO_SENT if the send queue is full, a flow event was lost, or the peer asks for it.
  *
- * <p>Flow events are also sent during a scan, so the peer may receive a flow from both the scan and an event. The scan
- * and the events share one ordered queue, so outdated data from the scan never overwrites a later event.
+ * <p>Events are sent during scans too. Both use the same queue, so old scan data cannot overtake a newer event.
  */
 final class OutgoingStream {
 
@@ -204,8 +202,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // Repeat HELLO while the initial sync waits for another table scan to end. Otherwise the peer would time out,
-        // and report itself ready without this node's flows.
+        // The initial sync cannot start until the current table scan ends, so send HELLO as a keepalive. Otherwise the
+        // peer would time out and report itself ready without this node's flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

@@ -19,7 +19,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows that an older peer may not support, by kind. The checksums for such a peer must leave them out. */
+    /** Flows that use newer features. They are left out of the sync checksums for peers without those features. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** A cached lambda, to avoid one allocation per flow. */

@@ -15,34 +15,34 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks the flows that one peer reports, and stores replicas ("shadows") in this node's kernel. Times are in
- * nanoseconds.
+ * Stores replicas ("shadows") of one peer's flows in this node's kernel. Times are in nanoseconds.
  *
- * <p>If both nodes claim a flow, the node that no longer sees its packets keeps only a replica (see {@link #MARGIN}).
- * If the peer ends a flow that this node still forwards, this node resends the flow to the peer.
+ * <p>The two nodes can disagree about a flow. If both claim to own it, the node that still sees its packets wins (see
+ * {@link #MARGIN}), and the other keeps a replica. If the peer ends a flow that this node still forwards, this node
+ * resends the flow to the peer.
  *
- * <p>This class keeps a hash of each reported flow, even if the kernel's table is full. {@link #CAPACITY_FACTOR} limits
- * the number of hashes.
+ * <p>This class keeps a hash of each of the peer's flows, even if the kernel has no room for the replica. {@link
+ * #CAPACITY_FACTOR} limits the number of hashes.
  */
 final class ReplicatedFlows {
 
     /**
-     * If two nodes own a flow, they compare its idle times (in whole seconds) at growing intervals. This node gives up
-     * the flow if the local idle time exceeds the peer's by this margin.
+     * If a peer also claims a flow, this node gives the flow up once it has been idle here this much longer than on the
+     * peer. The nodes compare idle times in whole seconds, at growing intervals.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * If replicas did not fit into the table, this node waits until 1/16 of it is free before requesting them again. An
-     * earlier request would be wasteful, because the peer resends whole hash buckets.
+     * After the replica table overflows, wait until 1/16 of the table is free before requesting the missing flows. Each
+     * request is expensive, because the peer resends whole hash buckets.
      */
     private static final int FREE_PART = 16;
 
     /**
-     * Limits the flow hashes kept per peer to twice the replica table's capacity. After an overflow, this node is out
-     * of sync with the peer. It requests the missing flows once 1/16 of the space for hashes is free again.
+     * This node tracks at most twice as many flows per peer as the replica table can hold. It ignores further flows,
+     * and is then out of sync. It requests them again when the count falls to 15/16 of the limit.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -54,13 +54,13 @@ final class ReplicatedFlows {
     private final FlowOwners owners;
     private long table;
 
-    /** The peer's open flows. A flow is flagged if its proxy or target is not configured on this node. */
+    /** The peer's open flows. The set also marks the flows whose proxy or target is unknown on this node. */
     private FlowFingerprintSet flows = new FlowFingerprintSet(0);
 
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** Whether the kernel may still have replicas that this peer sent over an earlier replication connection. */
+    /** Whether the kernel may still hold flows that this peer replicated before it reconnected. */
     private boolean hasOldShadows;
 
     /** Whether the kernel has replicas of flows that this peer no longer reports. */
@@ -145,9 +145,9 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Called when the peer has resent all of its flows in some hash buckets. Forgets any other flows in those buckets.
+     * Finishes the resync of some hash buckets. Removes each flow in them that the peer did not resend.
      *
-     * @param all whether the peer resent every bucket
+     * @param all whether the resync covered all buckets
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -165,7 +165,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks this peer to resend its version of a flow. Another peer's version may have overwritten the replica. */
+    /** Asks this peer to resend a flow, because an update from another peer may have overwritten the replica. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -173,7 +173,7 @@ final class ReplicatedFlows {
         }
     }
 
-    /** Asks the peer to resend the flows that had an unknown proxy or target. Called after a configuration change. */
+    /** After a configuration change, asks the peer to resend the flows whose proxy or target was unknown here. */
     void configured() {
         requests.differing(flows.unflag(OwnFlowIndex.ALL));
     }
@@ -227,8 +227,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the peer has a new flow table, for example after a reboot, while this node still holds replicas from the
-     * old table. Becomes false once this node has taken over the old table's flows.
+     * Whether this node's replicas come from a flow table that the peer has since lost, for example in a reboot. This
+     * stays true until this node takes those flows over.
      */
     private boolean isOtherTable() {
         return shadows.table(owner).orElse(table) != table;
@@ -269,8 +269,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN or RST update that came before the close event at {@code index}. {@link #apply} skips all but a
-     * flow's last event, but this node needs that update to close its own copy of the flow.
+     * Searches backwards from a flow's close event for its FIN or RST flags, and applies them. This node needs the
+     * flags to close its own copy of the flow. {@link #apply} misses them, as it uses only a flow's last event.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -312,7 +312,7 @@ final class ReplicatedFlows {
         handOver(others);
     }
 
-    /** Queues a replica for {@link #handOver} to another peer that reports its flow. Returns false if there is none. */
+    /** If another peer also reports this flow, queues the replica for {@link #handOver} and returns true. */
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
@@ -343,8 +343,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // Both nodes claim to own the flows in result.kept(), so schedule a retry to settle the conflict. Skip flows
-        // that the peer cannot store as replicas, because the peer can never hand those over.
+        // result.kept() lists the flows that both this node and the peer claim. Try to resolve each conflict later.
+        // This is possible only if the peer can keep a replica of the flow after giving it up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -74,7 +74,7 @@ public record ReplicationStatus(
         return Optional.ofNullable(peers.get(peer)).map(Peer::inSync).orElse(capacity == 0);
     }
 
-    /** Counts the local replicas of a peer's flows, even if the peer is dead. */
+    /** Returns how many of a peer's flows are replicated on this node. The peer may be dead. */
     public long shadowsOf(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::shadows).orElse(0L);
     }

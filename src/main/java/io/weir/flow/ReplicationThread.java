@@ -72,7 +72,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return status;
     }
 
-    /** Returns a counter that grows as long as a peer is preparing or sending the initial copy of its flows. */
+    /** A progress counter for the initial sync. It increases while any peer is preparing or sending its flows. */
     public long progress() {
         return progress;
     }

@@ -14,32 +14,31 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. This node may already have a local entry with the same addresses and ports as
-     * a peer's flow. The first matching rule then decides:
+     * Stores replicas of a peer's flows. If a flow's addresses and ports are already in the table, the first
+     * matching rule applies:
      * <ol>
-     * <li>If the two differ in target or TCP sequence offset, they are different connections. The newer one is kept.
-     * <li>If the local entry is a replica, it is replaced, even if it belongs to another peer.
-     * <li>If this node saw a packet of the flow in the last two seconds, or later than the peer did, this node keeps
-     *     forwarding the flow.
-     * <li>If the flow is closing on this node but open on the peer, this node keeps forwarding the flow. This rule
-     *     applies to full NAT flows, and to DSR flows that the client has closed.
-     * <li>Otherwise, the peer takes the flow over, and the local entry becomes a replica.
+     * <li>The target or the TCP sequence offset differs: these are two connections, and the newer one wins.
+     * <li>The existing entry is a replica, from any peer: it is replaced.
+     * <li>This node saw a packet in the last two seconds, or more recently than the peer: it keeps the flow.
+     * <li>The flow is closing here but open on the peer: this node keeps the flow. This rule covers only full NAT
+     *     flows, and DSR flows that the client has closed.
+     * <li>Otherwise, the peer takes the flow over, and the existing entry becomes a replica.
      * </ol>
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
-    /** A replica is removed only if it belongs to {@code owner}. */
+    /** Removes the replicas of these flows. Skips any replica that does not belong to {@code owner}. */
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
-     * Reassigns replicas from one peer to another peer that forwards the same flows. A replica is left alone if it does
-     * not belong to {@code from}, or if its target or TCP sequence offset differs.
+     * Changes the owner of these replicated flows from peer {@code from} to peer {@code to}. Skips a flow if the stored
+     * replica has another owner, target or TCP sequence offset than expected.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Scans the whole table, removes the matching replicas of {@code owner}, and returns their number. The predicate
-     * may call {@link #handOver}, but only for replicas that the scan has already visited.
+     * Removes a peer's replicated flows that match the predicate, and returns how many. Scans the whole table. The
+     * predicate may call {@link #handOver}, but only for flows that it has already been given.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 

@@ -1,14 +1,14 @@
 package io.weir.flow;
 
 /**
- * Estimates a frame's network delay. The offset between the sender's clock and ours is unknown, so the delay is
- * measured relative to the fastest frame so far. That baseline rises by 1 ms every 10 s, to allow for clock drift.
+ * Estimates how much longer a frame took to arrive than the fastest frame so far. The absolute delay is unknown,
+ * because the nodes' clocks differ. To allow for clock drift, the fastest time is raised by 1 ms every 10 s.
  */
 final class TransitDelay {
 
     /**
-     * Shorter delays are not added to a flow's age, which saves allocating a new flow record. This is safe, because the
-     * data path tolerates ages that are off by 500 ms.
+     * A replicated flow's age is corrected only for delays of at least this length, because each correction allocates a
+     * new record. The data path tolerates an error of 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

@@ -10,21 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Moves idle TCP connections to the new node when a VIP fails over. Otherwise that node's limits and admin commands
- * would miss them. Active connections move by themselves with their next packet.
+ * Transfers idle TCP connections to a VIP's new node after a failover, so that its limits and admin commands cover
+ * them. Active connections need no help, because a node takes over a flow when it receives one of its packets.
  *
- * <p>The new node takes over the flows to the VIP. In addition, the old node sends TCP probes on its idle connections.
- * The replies reach the new node, and make it take over those flows. The probes also work if only a floating gateway
- * address moves.
+ * <p>There are two mechanisms. First, the new node claims the VIP's flows. Second, the old node sends TCP probes, and
+ * the replies trigger a takeover on the new node. Probes also work if only a floating gateway address has moved.
  *
- * <p>In a cloud, rerouting takes seconds. Until then, the replies reach the old node, which keeps the flows or takes
- * them back. So after the rerouting, the new node repeats the takeover and sends its own probes; see {@link #routed}.
+ * <p>A cloud takes seconds to reroute a VIP, so replies may still reach the old node and return the flows to it. The
+ * new node therefore claims and probes the flows again after the rerouting; see {@link #routed}.
  */
 final class VipMoves {
 
     /**
-     * How long to wait after a VIP has moved here before taking over its flows. Neighbours need time to learn the VIP's
-     * new location. Also, the VIP's previous node releases a flow only after two seconds without a packet.
+     * The delay between gaining a VIP and taking over its flows. It lets neighbours learn the VIP's new location. It
+     * must exceed 2 s, because the previous node releases only flows that have been idle that long.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 

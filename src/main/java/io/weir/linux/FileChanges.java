@@ -60,10 +60,10 @@ public final class FileChanges implements AutoCloseable {
     public record DirectoryEntry(Path directory, String name) {}
 
     /**
-     * Replaces the set of watched directories. A missing directory is skipped, so the caller must also watch its
-     * parent. Call this only from the thread that calls {@link #await}.
+     * Sets the directories to watch. Missing directories are skipped; to see one appear, watch its parent too. Call
+     * this method and {@link #await} from the same thread.
      *
-     * @param written a file to watch for writes. {@link #await} does not return while this file is being written
+     * @param written if a process is writing to this file, {@link #await} waits until the process closes it
      */
     public void watch(Set<Path> wanted, Path written) {
         Map<Integer, Path> watched = new HashMap<>();
@@ -96,9 +96,9 @@ public final class FileChanges implements AutoCloseable {
     }
 
     /**
-     * Waits for changes, and returns all that have arrived. Keeps waiting while the watched file is being written.
+     * Waits until something has changed and no write to the watched file is in progress.
      *
-     * @param isRetry true to return as soon as no write is in progress, even if nothing has changed
+     * @param isRetry true to skip the wait for a change, and wait only for a write to finish
      * @return the changed directory entries; empty after {@link #close}
      */
     public Optional<Set<DirectoryEntry>> await(boolean isRetry) {
@@ -150,7 +150,7 @@ public final class FileChanges implements AutoCloseable {
             entries.add(new DirectoryEntry(directory, name));
         }
         if ((mask & RENAMED) != 0) {
-            writing = false; // stop waiting for CLOSE_WRITE, because the rename may have replaced the watched file
+            writing = false; // a rename may have replaced the watched file, so stop waiting for its writer
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

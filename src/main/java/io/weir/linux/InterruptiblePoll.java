@@ -31,7 +31,7 @@ public final class InterruptiblePoll {
         }
     }
 
-    /** Waits for input or an error. Returns false after the timeout (-1 for no limit) or after {@link #end}. */
+    /** Waits for input or an error. Returns false on timeout or after {@link #end}. A timeout of -1 waits forever. */
     public boolean awaitInput(int timeoutMillis) {
         if (ended) {
             return false; // the descriptors may already be closed

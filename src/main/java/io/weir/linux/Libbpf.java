@@ -58,7 +58,7 @@ public final class Libbpf {
         }
     }
 
-    /** Runs a call, and appends to {@code log} the messages that libbpf logs on this thread meanwhile. */
+    /** Runs {@code call}, and collects this thread's libbpf messages in {@code log}. */
     public static <T> T captureLog(StringBuilder log, ScopedValue.CallableOp<T, RuntimeException> call) {
         return ScopedValue.where(MESSAGES, log).call(call);
     }

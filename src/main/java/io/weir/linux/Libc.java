@@ -9,7 +9,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /** Wrappers for libc functions, and their constants. The constants are the same on x86-64 and arm64. */
-@SuppressWarnings("restricted") // mmap returns an address, which must be reinterpreted as memory
+@SuppressWarnings("restricted") // for calling MemorySegment.reinterpret() on the result of mmap
 public final class Libc {
 
     public static final int PROT_READ = 1;
@@ -73,8 +73,8 @@ public final class Libc {
     }
 
     /**
-     * Allocates memory without touching its pages. The memory is freed when the arena closes. Uses mmap, because malloc
-     * may keep up to twice the size of a large block after it is freed (M_MMAP_THRESHOLD in mallopt(3)).
+     * Allocates memory until the arena closes, without touching its pages. Uses mmap so that the kernel gets the memory
+     * back. After a free, malloc may retain twice a large block's size (M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         return mmap(

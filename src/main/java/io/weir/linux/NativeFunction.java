@@ -80,8 +80,8 @@ public final class NativeFunction {
     }
 
     /**
-     * Returns a direct method handle for a libbpf function that accesses one map entry. Call it with {@code invokeExact}
-     * and an int, two pointers and a long, even if the function takes fewer arguments. It returns an int.
+     * Returns a direct method handle for a libbpf function that accesses one map entry. The signature for {@code
+     * invokeExact} is always {@code int (int, pointer, pointer, long)}; surplus arguments are ignored.
      */
     public static MethodHandle hot(String name) {
         return LINKER.downcallHandle(

@@ -19,7 +19,7 @@ public final class NotifySocket {
 
     private NotifySocket() {}
 
-    /** Blocks while the receiver's queue is full. A path with a leading {@code @} is in the abstract namespace. */
+    /** Sends one message, and blocks if the receiver's queue is full. A path like "@name" is an abstract socket. */
     public static void send(String path, String message) {
         transmit(path, message, MSG_NOSIGNAL);
     }

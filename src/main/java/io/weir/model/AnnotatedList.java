@@ -35,7 +35,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The attached values. Each is stored under a key such as {@code CheckOptions.NONE}, which is also its default. */
+    /** The values attached to this list. Maps a default, such as {@code CheckOptions.NONE}, to the actual value. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -44,10 +44,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a copy of a list with the extra value {@code note} attached. Other attached values are kept.
+     * Returns a copy of a list with a note (any extra value) attached. The list keeps its notes of other kinds.
      *
-     * @param defaultValue the default for this kind of note, such as {@code CheckOptions.NONE}. It also serves as the
-     *     note's lookup key
+     * @param defaultValue identifies the kind of note by its default value, such as {@code CheckOptions.NONE}
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {
@@ -71,7 +70,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }
 
-    @SuppressWarnings("unchecked") // safe: the value stored under defaultValue is always of type N
+    @SuppressWarnings("unchecked") // safe: in "notes", each value has the same type as its key
     public static <N> N note(List<?> list, N defaultValue) {
         return list instanceof AnnotatedList<?> annotated
                 ? (N) annotated.notes.getOrDefault(defaultValue, defaultValue)

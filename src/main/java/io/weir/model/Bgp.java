@@ -14,8 +14,8 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
     /**
-     * The highest table number for Weir's BGP routes. These are blackhole routes, so they must stay out of tables 253
-     * to 255, which the kernel uses for forwarding.
+     * The highest allowed routing table number. The kernel routes packets with tables 253 to 255, so the blackhole
+     * routes that Weir adds for BGP would drop traffic there.
      */
     public static final int LAST_TABLE = 252;
 

@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports two errors in link-local targets. First, two targets differ only in their interface. Second, {@code
-     * :reply-interfaces} leaves a target's interface unattached, so Weir would miss the replies.
+     * Validates link-local targets. Two targets must not have the same address and port on different interfaces. If
+     * {@code :reply-interfaces} is set, Weir must still be attached to each target's interface, to see its replies.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

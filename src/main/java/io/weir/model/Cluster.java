@@ -32,7 +32,7 @@ public record Cluster(
         boolean insecure,
         boolean requireForwardSecrecy) {
 
-    /** Creates settings that do not require forward secrecy from peers. */
+    /** Creates settings with {@code requireForwardSecrecy} set to false. */
     public Cluster(
             boolean enabled,
             Optional<String> nodeId,

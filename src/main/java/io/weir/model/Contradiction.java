@@ -27,7 +27,7 @@ public sealed interface Contradiction {
     /** Two SNI routes have the same name. {@code first} is the index of the earlier one. */
     record SniNameTaken(int proxy, int route, int first, String hostname) implements Contradiction {}
 
-    /** Unused: Weir no longer requires a group's weights to add up to 100. */
+    /** This error is obsolete. Older versions reported it if a group's weights did not add up to 100. */
     record WrongSum(int proxy, GroupPlace group, int sum) implements Contradiction {}
 
     record TargetTwice(int proxy, GroupPlace group) implements Contradiction {}

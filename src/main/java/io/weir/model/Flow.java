@@ -68,13 +68,12 @@ public record Flow(
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**
-     * The translation between the client's and the target's TCP connection. For SNI routing, the data path makes a
-     * separate handshake with each side, so sequence numbers and window scales differ.
+     * Describes how to join the two TCP connections of an SNI-routed flow. Weir makes one handshake with the client and
+     * another with the target, so it must translate sequence numbers and window scales.
      *
-     * <p>These values are constant for a connection, so they also distinguish connections that reuse the same ports.
+     * <p>The values never change during a connection, so they can tell apart two connections with the same ports.
      *
-     * @param offset the difference between the sequence numbers that the target sends and those that the client sees,
-     *     modulo 2^32
+     * @param offset the shift that Weir applies to the target's sequence numbers, modulo 2^32
      * @param scales the encoded window scales, 1 to 255; only the data path interprets them
      */
     public record Splice(int offset, int scales) {

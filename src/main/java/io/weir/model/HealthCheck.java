@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. A plain list leaves {@link #options()} unchanged. An {@link
-     * AnnotatedList} carries its own options, and the copy uses those instead.
+     * Returns a copy that expects these HTTP status codes. This record stores its {@link #options()} inside the list of
+     * codes. So passing an {@link AnnotatedList} also replaces the options, while a plain list keeps them.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The extra heap bytes for a target with its own health check, including the check's text during a reload. */
+    /** The heap bytes for a per-target health check. Includes its configuration text, which a reload holds. */
     private static final long OWN_CHECK = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
@@ -37,11 +37,11 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * The heap budget for the addresses that host names resolve to. A name's first address is not counted here, because
-     * it is part of the configuration's heap estimate.
+     * The heap budget for host names that resolve to several addresses. Only the additional addresses count, because
+     * the configuration's heap estimate already includes one address per name.
      *
      * @param bytes the total budget in bytes
-     * @param each maps each host name to the cost of one address, in bytes
+     * @param each the bytes needed per address, keyed by host name
      */
     public record AddressRoom(long bytes, Map<String, Long> each) {
 

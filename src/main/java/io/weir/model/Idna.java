@@ -38,8 +38,8 @@ final class Idna {
     }
 
     /**
-     * Approximates Unicode case folding by converting to upper case and then to lower case. As in real case folding,
-     * the dotless ı stays unchanged, and Cherokee letters become upper case.
+     * Approximates Unicode case folding: converts to upper case, then to lower case. Unicode requires two exceptions:
+     * the dotless ı stays unchanged, and Cherokee letters fold to upper case.
      */
     private static String folded(int character) {
         if (character == 'ı') {

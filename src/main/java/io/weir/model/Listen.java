@@ -46,7 +46,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Extra fields of Listen. Adding them as record components would break the API; see {@link AnnotatedList}. */
+    /** Fields that are kept in an {@link AnnotatedList}, because new record components would break the public API. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -93,8 +93,8 @@ public record Listen(
     }
 
     /**
-     * Returns the interfaces to attach to. If none are configured, returns the interfaces whose subnets contain the
-     * VIPs. If the listener has no VIP, or a VIP is outside all subnets, returns all interfaces that have an address.
+     * Returns the configured interfaces, if any. Otherwise picks the interfaces whose subnets contain the VIPs. For a
+     * wildcard listener or a VIP outside all subnets, picks every interface that has an address.
      *
      * @param networks the subnets of the host's interfaces, by interface name
      */

@@ -20,7 +20,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
-    /** Quickly tests whether two mapped lists have equal elements at an index. False negatives are possible. */
+    /** Compares two lists' elements without computing them. May return false even if the elements are equal. */
     public static boolean haveSameItem(List<?> one, List<?> other, int index) {
         return one instanceof MappedList<?, ?> first
                 && other instanceof MappedList<?, ?> second

@@ -37,10 +37,10 @@ public final class Rules {
     }
 
     /**
-     * Reports each contradiction in a list of proxies to {@code found}.
+     * Validates the proxies, and reports each contradiction to {@code found}.
      *
-     * @param before looks up a proxy's last valid version. Unchanged parts are not validated again, except for
-     *     conflicts with other proxies
+     * @param before returns a proxy's last valid version, so that validation can skip the unchanged parts. Conflicts
+     *     between proxies are still detected
      */
     public static void check(
             List<Proxy> proxies,
@@ -202,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. Groups with host names need a text comparison; others skip it for speed. */
+    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do it. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -219,8 +219,8 @@ public final class Rules {
     }
 
     /**
-     * Detects percentages that do not add up to 100, such as 50, 30 and 10, and returns their sum. Only lists of 2 to
-     * {@link Group#MAX_PERCENT_TARGETS} weights count as percentages.
+     * Returns the sum of the weights if they are percentages and the sum is not 100. Weights are treated as percentages
+     * in groups of 2 to {@link Group#MAX_PERCENT_TARGETS} targets.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
@@ -228,7 +228,7 @@ public final class Rules {
         return percent && sum != 100 ? OptionalInt.of(sum) : OptionalInt.empty();
     }
 
-    /** Reports an error if both a target and its health check lack a port. */
+    /** Reports each health check that has no port to connect to: neither the check nor its target sets one. */
     private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;

@@ -4,8 +4,8 @@ package io.weir.model;
 import java.util.Optional;
 
 /**
- * Selects targets in an operator's command. The text is an IP address without a port, a host name with an optional
- * port, or a target's configured name.
+ * The text by which an operator's command refers to targets. It can be an IP address ({@code 10.0.0.1}), a host name
+ * ({@code app.example} or {@code app.example:80}), or a target's configured name.
  */
 public record TargetName(String text) {
 
@@ -13,7 +13,7 @@ public record TargetName(String text) {
     private static final String NAME_AND_PORT =
             "(?=[^:]*[A-Za-z_-]|[0-9]+$)[A-Za-z0-9._-]{1," + Destination.MAX_HOST_LENGTH + "}(:[0-9]{1,5})?";
 
-    /** Parses a target's name; empty if it is invalid. For an IP address with a port, use {@link #address}. */
+    /** Parses "host", "host:port" or an IP address; empty if invalid. For "IP:port", use {@link #address}. */
     public static Optional<TargetName> of(String text) {
         return IpAddress.tryParse(text.replaceFirst(BRACKETED, "$1"))
                 .map(IpAddress::toString)

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 /**
  * A place where a node discovers targets: DNS SRV records or a file.
  *
- * <p>In a {@link Group}, a source appears as a {@link Destination.Named} with a special host, such as {@code
- * srv:_pg._tcp.example.com}. The colon distinguishes it from a host name. A separate subtype of {@link Destination}
- * would break exhaustive switches in users' programs.
+ * <p>A {@link Group} stores a source as a {@link Destination.Named} with a prefix, as in {@code
+ * srv:_pg._tcp.example.com}. Real host names have no colon. Sources have no {@link Destination} subtype of their own,
+ * because adding one would break exhaustive switches in users' programs.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */
@@ -65,7 +65,7 @@ public record TargetSource(Kind kind, String location) {
                 : Optional.empty();
     }
 
-    /** Decodes a source that {@link #destination} has encoded. Returns empty for an ordinary address or host name. */
+    /** Parses a destination such as {@code srv:NAME} or {@code file:PATH}. Empty for an address or a host name. */
     public static Optional<TargetSource> of(Destination destination) {
         return destination instanceof Destination.Named named ? parse(named.host()) : Optional.empty();
     }
@@ -81,9 +81,9 @@ public record TargetSource(Kind kind, String location) {
     }
 
     /**
-     * Wraps this source as a destination, so that it can be added to a {@link Group}.
+     * Returns a destination that represents this SRV name or target file in a {@link Group}.
      *
-     * @param refresh how often the source's SRV records and host names are resolved again
+     * @param refresh the interval between DNS lookups of SRV records and host names
      */
     public Destination.Named destination(Duration refresh) {
         return new Destination.Named(text(), 0, refresh);

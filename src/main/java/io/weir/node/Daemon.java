@@ -62,7 +62,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     private final Rebalancer rebalancer;
     private final Scheduler scheduler = new Scheduler();
 
-    /** Empty until startup is complete, because creating the notifier tells systemd that the node is ready. */
+    /** Created at the end of startup, because a new notifier at once tells systemd that the node is ready. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
     /** @throws IllegalStateException if a port is in use; the node is then stopped and its setup is undone */
@@ -157,8 +157,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Edits to access list files do not count.
-     * They show up as changes whose path ends in ".checksum".
+     * Requests a reload if the configuration file was edited during startup. Ignores changed ".checksum" values, which
+     * only mean that an access list file was edited.
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

@@ -213,7 +213,7 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // Resources close in reverse order. The cluster must close early, so add it to the list again.
+            // Register the cluster a second time, so that it closes early: resources close in reverse order.
             resources.add(cluster, ClusterService::close);
         });
 
@@ -221,7 +221,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start();
         NodeOutages.connect(this, pinPath, pins.isAdopted());
-        // Problem detection reads the other components, so it gets its own scheduler, which is closed before them.
+        // Use a separate scheduler, so that at shutdown this task stops before the components that it polls.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** Applies only the node-local settings of a reloaded file. Everything else comes from the current revision. */
+    /** Applies the per-node settings from a reloaded file. The cluster-wide configuration stays unchanged. */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

@@ -19,7 +19,7 @@ final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** If no proxy uses the session persistence table, leftover entries are checked for expiry at this interval. */
+    /** How often to scan the session persistence table for expired entries while no proxy uses it. */
     private static final long IDLE_ROUND_MS = 60_000;
 
     /** The minimum pause after a scan of the persistence table, as a multiple of the scan's duration. */

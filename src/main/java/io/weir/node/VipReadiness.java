@@ -45,7 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for each step of entering standby. It allows for a peer's initial sync and 3 keepalived checks. */
+    /** Each step of entering standby may take this long: enough for a peer's initial sync and 3 keepalived checks. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -60,7 +60,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private volatile boolean isStandby;
 
-    /** True while entering standby. Peers see this node as unavailable, so they do not hand their VIPs to it. */
+    /** True while this node switches to standby. It tells the peers not to hand their VIPs to this node. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {

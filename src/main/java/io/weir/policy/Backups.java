@@ -11,8 +11,8 @@ import java.util.function.Predicate;
  * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
  * targets are available.
  *
- * <p>With {@code :failback false}, a target that was replaced by a backup stays idle after it recovers. The order of
- * preference is then: primaries, backups, replaced primaries, replaced backups.
+ * <p>With {@code :failback false}, traffic does not return to a failed target when it recovers. Targets are then
+ * preferred in this order: primaries, backups, recovered primaries, recovered backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -31,8 +31,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. Ignores an "unhealthy" status that comes only from a peer or from a pending
-         * first check. A false alarm would move traffic to a backup, and {@code :failback false} would keep it there.
+         * Whether the target is available. A peer's "unhealthy" report or a pending first check does not count against
+         * it. Either could cause a needless switch to a backup, which {@code :failback false} would not undo.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -53,7 +53,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the backups to use if too few primaries are up. If no target is up, failed targets qualify too. */
+    /** Selects the backups to use if too few primaries are up. If all targets are down, it ignores their health. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

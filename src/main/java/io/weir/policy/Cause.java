@@ -39,7 +39,7 @@ public enum Cause {
         return text;
     }
 
-    /** The cause as an adjective, such as "unhealthy" in the message "took over from unhealthy targets". */
+    /** Returns an adjective for use in messages, as in "took over from unhealthy targets". */
     String adjective() {
         return adjective;
     }

@@ -38,8 +38,8 @@ public sealed interface Circuit {
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
     /**
-     * After the trial connections succeed, the circuit waits this long before closing, in case the target resets them.
-     * This allows 1 s for the RST to arrive and 1 s to poll the counters.
+     * The delay between a successful trial and closing the circuit. The target may still reset the trial connections,
+     * so allow 1 s for an RST to arrive and 1 s to poll the counters.
      */
     long SETTLE_MS = 2000;
 
@@ -51,12 +51,12 @@ public sealed interface Circuit {
     /**
      * The circuit is open, so the target gets no new connections.
      *
-     * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal load: its connection count in the sliding window before the circuit opened
+     * @param held true if the operator opened the circuit. It then stays open until the operator closes it
+     * @param usual how many connections the target got per sliding window before the circuit opened
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** The target gets a few trial connections. {@code usual} is its normal connection count per sliding window. */
+    /** The target gets a few trial connections. {@code usual} is its normal load, as defined in {@link Open}. */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {

@@ -142,7 +142,7 @@ public sealed interface Drain {
         return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }
 
-    /** Adds a peer's connections to the drain's initial count. Called when the peer first reports its connections. */
+    /** Adds a peer's first reported connection count to the count with which this drain started. */
     default Drain joined(long connections) {
         return withCourse(course().joined(connections));
     }

@@ -4,9 +4,9 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). The clock follows the wall clock and the peers' timestamps,
- * and never goes back. It ignores timestamps far in the future, so that one peer's wrong time cannot spread. A value
- * with such a timestamp can still be overwritten; see {@link #after}.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock and the peers' timestamps, and never
+ * goes back. It ignores timestamps far in the future, so that one peer's wrong time cannot spread. To overwrite data
+ * that has a future timestamp, get an even later timestamp from {@link #after}.
  *
  * @param time the last time that was sent or received
  */

@@ -31,7 +31,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Rounding favors the first targets. Put the busiest first, so that fewer connections must be reset.
+        // Sort the busiest targets first. They then win ties in rounding, so fewer connections must be reset.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -61,7 +61,8 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Whether each target has its fair share of connections, within this percentage. Being off by 1 is always allowed.
+     * Whether each target is close to its fair share of connections. The tolerance is {@code percent}, but at least one
+     * connection.
      */
     public boolean isWithin(int percent) {
         int[] shares = shares();
@@ -71,11 +72,11 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns temporary weights that send new connections to underloaded targets. An underloaded target's weight is the
-     * number of connections that it lacks. All other targets get weight 0.
+     * Returns temporary weights that send new connections only to underloaded targets. For example, a target with 50
+     * connections too few gets weight 50.
      *
-     * @param isLeastConnections whether the proxy uses the least-connections algorithm. If so, underloaded targets keep
-     *     their normal weights, because that algorithm already prefers them, and higher weights would overfill them
+     * @param isLeastConnections if true, underloaded targets keep their normal weights. The least-connections algorithm
+     *     already prefers these targets, so higher weights would overload them
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
@@ -93,11 +94,11 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns the number of lookup table slots for each target during a rebalance. Every target gets at least one slot.
-     * Otherwise the data path would treat the target as out of service. The target would lose its UDP flows and pending
-     * handshakes, and get no retries or overflow connections.
+     * Divides the lookup table's slots among the targets during a rebalance. Each target gets at least one, because the
+     * data path treats a target without slots as out of service. Such a target loses its UDP flows and pending
+     * handshakes. It also gets no connections when other targets refuse them or are full.
      *
-     * @param steering the temporary weights that {@link #steering} returns; not all 0
+     * @param steering the temporary weights from {@link #steering}; at least one must be positive
      */
     public static int[] slots(int[] steering, int size) {
         return IntStream.of(Apportionment.of(steering, size - steering.length))

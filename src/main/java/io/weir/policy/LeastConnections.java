@@ -33,14 +33,14 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Updates each target's level, which is the factor by which its weight is multiplied.
+     * Shifts new connections towards less loaded targets, by updating each target's weight multiplier ("level").
      *
-     * <p>The ideal factor is (mean load / load)². For example, a target with twice the mean load should get 1/4. An
-     * exponent above 2 would balance better, but oscillate. Each call moves the factor only a quarter of the way
-     * towards the ideal, measured on a log scale.
+     * <p>The ideal multiplier is (geometric mean load / load)², so 1/4 for a target with twice the mean load. A higher
+     * exponent would balance better, but oscillate. Each call moves the multiplier a quarter of the way to its ideal,
+     * on a log scale.
      *
-     * @param loads the targets that may get connections; a new or returning target starts with a factor of 1
-     * @param weighted if true, a target's load is its connection count divided by its weight; otherwise just the count
+     * @param loads the targets that may get connections; a new or returning target starts with a multiplier of 1
+     * @param weighted true if load means connections / weight; false if it means connections
      */
     public LeastConnections after(Map<Endpoint, Load> loads, boolean weighted) {
         Map<Endpoint, Double> logarithms = new TreeMap<>();

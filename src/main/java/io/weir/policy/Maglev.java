@@ -12,12 +12,11 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Weighted consistent hashing by Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
- * 2016), section 3.4. The table is filled in rounds. In each round, every target takes free slots in its own
- * pseudo-random order. Unlike in the paper, each target's total number of slots (its quota) is computed in advance, so
- * its share of the table is exact to one slot.
+ * Weighted consistent hashing. See Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
+ * 2016), section 3.4. All nodes compute the same table, because it depends only on the targets, weights and size.
  *
- * <p>This is a pure function of targets, weights and size, so every node of a cluster computes the same table.
+ * <p>The targets take turns claiming free slots, each in its own pseudo-random order. Unlike the paper, we first give
+ * each target a quota of slots. This makes each target's share accurate to within one slot.
  */
 public final class Maglev {
 
@@ -32,8 +31,8 @@ public final class Maglev {
     }
 
     /**
-     * Returns each target's address, without the port, as its hash key. Groups with the same hosts and weights then get
-     * the same table. Targets on the same host are numbered in port order: 10.0.0.1, 10.0.0.1#2, and so on.
+     * Returns hash keys that omit the targets' ports, so that groups with the same hosts and weights get the same
+     * Maglev table. If a host has several targets, their keys are 10.0.0.1, 10.0.0.1#2 and so on, in port order.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -89,8 +88,8 @@ public final class Maglev {
         private final long[] taken;
 
         /**
-         * The last few free slots of a nearly full table. Searching this list is faster than probing the table. The
-         * list's length affects only speed, and the best length grows with the square root of the table size.
+         * Lists the free slots once the table is nearly full, because probing for them is slow by then. Any array
+         * length gives the same table. The fastest length grows with the square root of the table size.
          */
         private final int[] last;
 
@@ -146,8 +145,8 @@ public final class Maglev {
         }
 
         /**
-         * A faster {@link #nextFree} for a nearly full table. Instead of probing, it computes the number of steps to
-         * each free slot, and takes the nearest. Steps = {@code (slot - next) / skip}, modulo the table size.
+         * A faster {@link #nextFree} for a nearly full table. It calculates which free slot the probe sequence would
+         * reach first. Reaching a slot takes {@code (slot - next) / skip} steps, modulo the table size.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {
@@ -179,8 +178,8 @@ public final class Maglev {
         }
 
         /**
-         * Returns the modular inverse of a number n for a prime p. The recursion rearranges the identity {@code p = (p
-         * / n) * n + p % n}, taken modulo p.
+         * Returns the inverse of n modulo the prime p. It uses the standard recurrence
+         * {@code inverse(n) = -(p / n) * inverse(p % n) mod p}.
          */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;

@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Builds the round-robin table, in which each target has evenly spaced slots in proportion to its weight. */
+/** Builds the weighted round-robin table. A target's slots are spread evenly, and its weight sets their number. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The group's target list has size {@code slots / 16}, and needs 2
-     * entries per target (see {@code bpf/select/members.h}).
+     * Each target needs 2 entries in the group's member list, and that list has only one entry per 16 table slots. So
+     * the table needs at least 32 slots per target. See {@code bpf/select/members.h}.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -1,12 +1,12 @@
 package io.weir.policy;
 
 /**
- * Counts of the connections to one target since the previous sample. A connection's start and result can fall into
- * different samples: for example, an unanswered SYN counts as a failure only after the handshake timeout.
+ * A target's connection counts for one sampling interval. A connection can start in one interval and fail in a later
+ * one, for example when its SYN times out.
  *
  * @param started new TCP connections
- * @param concluded handshakes that succeeded or failed, plus failed health checks
- * @param errors failed handshakes and health checks, plus connections that were reset just after the handshake
+ * @param concluded successful handshakes + failed handshakes + failed health checks
+ * @param errors failed handshakes + failed health checks + resets just after a handshake
  */
 public record Sample(long started, long concluded, long errors) {
 

@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A fact is a target's health, circuit breaker or drain state, in the form that nodes exchange. Two facts of the same
- * kind about the same target are {@link #merge merged} into one. Merging is commutative, associative and idempotent, so
- * nodes that receive the same facts reach the same state.
+ * A piece of target state that nodes share: health, circuit breaker or drain. {@link #merge} combines two facts of the
+ * same kind about one target. Order and duplicates do not affect the result, so nodes that receive the same facts reach
+ * the same state.
  */
 public sealed interface SharedFact {
 
@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld whether a "healthy" result is definite. It is false, for example, if the sender stopped checking
-     *     the target. In that case, any node whose own check fails will override the result.
+     * @param upheld false if a "healthy" result is only provisional, for example because the sender stopped checking
+     *     the target. A failed check on any node overrides a provisional result.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -93,10 +93,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A target's drain state, as nodes exchange it. The target is drained unless its latest drain has been cancelled.
+     * A target's drain state, as shared between nodes. The target is drained if {@code began} is after {@code undone}.
      *
-     * <p>A drain is identified by its start time, and a cancellation names the drain that it cancels. So a cancellation
-     * cannot end a newer drain that another node has started in the meantime.
+     * <p>A cancellation records the start time of the drain that it cancels. This keeps it from ending a newer drain
+     * that another node has just started.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain
@@ -129,7 +129,7 @@ public sealed interface SharedFact {
         }
     }
 
-    /** An operator's override of a target's health. An empty Optional clears the override. The newest one wins. */
+    /** An operator's override of a target's health. The latest override wins. An empty {@code healthy} cancels it. */
     record Forced(Optional<Boolean> healthy, HybridTime at) implements SharedFact {
 
         private static final Comparator<Forced> ORDER = Comparator.comparing(Forced::at)

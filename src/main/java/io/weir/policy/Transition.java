@@ -4,7 +4,7 @@ package io.weir.policy;
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {
-        /** The state machine made no transition, but its counters may have changed. */
+        /** The state is the same as before, except perhaps for its counters. */
         STAYED,
         CHANGED,
         /** The event is not possible in this state, and had no effect. */

@@ -3,26 +3,26 @@ package io.weir.policy;
 import java.util.OptionalLong;
 
 /**
- * The trial connections with which a half-open circuit breaker tests its target.
+ * The state of a half-open circuit breaker, which tests its target with a few trial connections.
  *
  * @param since when the circuit became half-open
- * @param firstShare the initial fraction of the target's weight, above 0 and up to 1
- * @param seen the counts of the trial connections so far, and of their results
- * @param filledAt when the number of trial connections reached its limit; empty until then
- * @param passedAt when the number of successful trial connections became sufficient; empty until then
+ * @param firstShare the fraction of its weight that the target gets at first, above 0 and up to 1
+ * @param seen how many trial connections have started, finished and failed
+ * @param filledAt when enough trial connections had started; empty until then
+ * @param passedAt when enough trial connections had succeeded; empty until then
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** A half-open target keeps at least 1 % of its weight. With less, it might get no slot in the Maglev table. */
+    /** The minimum fraction of a target's weight during the trial. With less, it might get no Maglev slot. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
     /**
-     * Starts the trial of a half-open circuit breaker.
+     * Starts sending a few trial connections to a target whose circuit breaker has become half-open.
      *
-     * @param usual the target's normal number of connections per sliding window
-     * @param wanted the number of trial connections
+     * @param usual how many connections the target normally gets during the circuit breaker's window
+     * @param wanted how many trial connections to send
      */
     static Trial start(long usual, int wanted, long now) {
         double share = (double) wanted / Math.max(1, usual);

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The reason for suspecting a target whose failure this node has not confirmed. A suspect target gets new connections
- * only if its group has no healthy target left.
+ * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if
+ * its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
     /** The target's health is not in doubt: it is healthy, or its failure is confirmed. */
@@ -17,11 +17,11 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, re-enables the targets whose failure this node has not confirmed.
+     * If a group has no healthy target, falls back to the targets that only a peer reports as failed. The last resort
+     * is the targets that have not been checked yet.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, unchecked targets stay disabled. An unchecked database, for
-     *     example, could be a replica instead of the primary
+     * @param whenNoTarget REJECT rules out unchecked targets: an unchecked database might not be the primary
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

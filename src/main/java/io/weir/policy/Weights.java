@@ -30,7 +30,7 @@ public final class Weights {
             }
         }
 
-        /** The target took over some weight from excluded targets. {@code from} lists the causes of their exclusion. */
+        /** The target got extra weight because other targets are out of service. {@code from} says why they are. */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
                 from = Set.copyOf(from);
@@ -65,7 +65,7 @@ public final class Weights {
         }
 
         /**
-         * All targets have failed, so Weir falls back to the configured weights. {@code own} is why this target failed.
+         * All targets have failed, so Weir uses the configured weights. {@code own} holds this target's failure cause.
          */
         record AllFailed(Cause own) implements Reason {
             @Override
@@ -113,24 +113,23 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes the effective weights. Normally, excluded targets get 0 and the others take over their weight. For
-     * example, {@code [50 30 20]} without the middle target becomes {@code [71 0 29]}. Slow start, a half-open circuit
-     * breaker and least connections each scale a target's share. Rounding uses the largest remainder method, and the
-     * earlier target wins a tie.
+     * Computes the effective weights. An excluded target, such as an unhealthy one, gets 0, and the others share its
+     * weight: {@code [50 30 20]} becomes {@code [71 0 29]}. Slow start, a half-open circuit breaker and least
+     * connections also scale weights. Rounding uses the largest remainder method, and the earlier target wins a tie.
      *
-     * <p>If every target is excluded or half-open, this method falls back to the configured weights. A target that may
-     * fail is better than none, and half-open targets must not get all the traffic. The fallback still omits targets
-     * that are drained, administratively down, unresolved or without an interface.
+     * <p>If every target is excluded or has a half-open breaker, the configured weights apply as a last resort. This
+     * gives clients a chance, and keeps the half-open targets from getting all the traffic. A target still gets 0 if it
+     * is drained, administratively down or unresolved, or has no interface.
      *
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target always gets 0. If no target is left,
-     *     clients are then rejected and can try elsewhere
+     *     clients are rejected and can try elsewhere
      * @return the weights in the order of the candidates
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
-        // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
+        // All Weir versions must compute the same weights. Keep this class, because a plain sum rounds differently.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
@@ -156,9 +155,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. If {@code whole} is below 100 and the group is small,
-     * the sum may be inexact, so that equal weights stay equal. For example, {@code [1 1]} scaled to 3 gives {@code [2
-     * 2]}, not {@code [2 1]}.
+     * Scales the weights so that they add up to {@code whole}. Exception: for up to 8 targets and a total below 100,
+     * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -188,8 +186,8 @@ public final class Weights {
     }
 
     /**
-     * Converts the weights to integers. If any is fractional, all are first scaled up to preserve precision. Otherwise
-     * they stay unchanged, so that a healthy group has exactly its configured weights.
+     * Scales the weights to a total of {@code SCALED_SUM} for precision, and rounds them. Small integer weights are not
+     * scaled, so that a healthy group keeps exactly its configured weights.
      */
     private static int[] parts(double[] exact) {
         // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.

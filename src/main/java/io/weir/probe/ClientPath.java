@@ -7,11 +7,11 @@ import io.weir.model.ProxyProtocol;
 import java.util.Optional;
 
 /**
- * Describes how a health check must connect to reach its target in the same way as the proxy's clients.
+ * The settings that let a health check reach a target in the same way as client traffic.
  *
  * @param header the PROXY protocol header to send first, if any
- * @param detour for direct server return only: the VIP to check, and how to deliver its packets to the target
- * @param proxy the proxy's name, which is passed to command checks
+ * @param detour the VIP and the encapsulation for direct server return; empty in other modes
+ * @param proxy the proxy's name, which is passed to external check commands
  */
 record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
 

@@ -127,8 +127,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Repeats the query over TCP whenever the UDP answer is large. By default, Consul omits the records that do not fit
-     * into a datagram, but does not mark the answer as truncated.
+     * Looks up SRV records. A large UDP answer may be incomplete, so the query is then repeated over TCP. By default,
+     * Consul truncates answers without setting the TC flag.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {

@@ -73,8 +73,8 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * Improves the error message of a failed check in direct server return. If the target answers at its own address,
-     * the new message says that the VIP is missing on the target.
+     * Diagnoses a failed direct server return check, which was addressed to the VIP. If the target accepts a connection
+     * at its own address, reports that the VIP is missing on the target.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();

@@ -51,7 +51,7 @@ public final class HealthProber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
-    /** The limit on concurrent checks, because each needs a file descriptor and a stack. Further checks are queued. */
+    /** At most this many checks run at once; the others wait. Each running check uses a file descriptor and a stack. */
     static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
 
     private final Sink sink;
@@ -99,7 +99,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Whether a check has failed since the target was last healthy. Faults of this host's network do not count. */
+        /** True if the target itself (not this host's network) has caused a failed check since it was last healthy. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -111,8 +111,8 @@ public final class HealthProber implements AutoCloseable {
         }
 
         /**
-         * Whether a failed check may have started while this host's link was still down. Such a failure is not the
-         * target's fault. {@link #hasRouteChanged} can miss this case, because the link-up event may arrive late.
+         * Whether to blame this failed check on a recent outage of this host's link, rather than on the target. {@link
+         * #hasRouteChanged} is not enough, because the link-up event can arrive after the check has failed.
          */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY
@@ -139,9 +139,9 @@ public final class HealthProber implements AutoCloseable {
     /**
      * Sets the targets to check. An existing target keeps its status, and is rescheduled only if its interval changes.
      *
-     * @param remembered targets that are not checked now, but whose status is kept in case they are added again
-     * @param known returns a new target's initial status, such as its status before a restart. If that is UNKNOWN, the
-     *     first check decides. Otherwise the healthy and unhealthy thresholds apply
+     * @param remembered removed targets whose status must be kept, in case they come back
+     * @param known supplies a new target's initial status, for example from before a restart. One check is enough to
+     *     leave UNKNOWN; any other status changes only at the configured threshold
      */
     public synchronized void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -266,7 +266,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             begin(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // storing the result prevents a second retry
+            entry.last = Optional.of(result); // so that mayHaveBegunWithoutLink() allows only one retry
             begin(target);
         } else {
             entry.last = Optional.of(result);
@@ -280,8 +280,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // If the target failed only because this host's link was down, one passed check makes it healthy.
-                // Recovery must be fast, because keepalived may move the VIPs here seconds after the link is back.
+                // After an outage of this host's own link, one passed check is enough to make the target healthy.
+                // Waiting for more is too slow: keepalived may move the VIPs here seconds after the link is back.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Reads the hosts file as the C library does (hosts(5)). A change to the file takes effect at the next lookup. */
 final class HostsFile {
 
-    /** The hosts file is cached only once it is this old, because two quick edits can get the same timestamp. */
+    /** A file modified within this time is not cached, because a second edit could get the same timestamp. */
     private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;

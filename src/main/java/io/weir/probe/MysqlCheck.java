@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * The check {@code :type :mysql}, for MySQL and MariaDB. It always attempts a login, because the server blocks hosts
- * that often disconnect without logging in (max_connect_errors). If no {@code :user} is configured, the check passes
- * even if access is denied.
+ * that often disconnect without one (max_connect_errors). The answer "access denied" fails the check only if a {@code
+ * :user} is configured.
  */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
@@ -39,10 +39,10 @@ record MysqlCheck() implements Check {
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
-     * The MySQL error codes with which a healthy server refuses a login. They mean: access denied (1045, 1698),
-     * unavailable authentication method (1251, 1275, 1524), expired password (1820, 1862), TLS required (3159), and
-     * locked account (3118, 3955, 4150, 4151). An unknown user can get any of them, because the server picks a random
-     * authentication method.
+     * Login errors that still show a healthy MySQL server: access denied (1045, 1698), unavailable authentication
+     * method (1251, 1275, 1524), expired password (1820, 1862), TLS required (3159), and locked account (3118, 3955,
+     * 4150, 4151). For an unknown user, the server picks a random authentication method, so any of these errors can
+     * occur.
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)

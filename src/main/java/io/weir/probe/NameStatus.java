@@ -8,12 +8,12 @@ import java.util.Optional;
 /**
  * The DNS state of a host name.
  *
- * @param addresses the addresses in use, sorted. They come from the last successful lookup, which may have happened
- *     before a restart. An address may stay in use until it is missing from two DNS answers in a row
+ * @param addresses the addresses in use, sorted. They survive failed lookups and restarts. Weir may keep an address
+ *     until two DNS answers in a row omit it
  * @param lastSuccess the time of this process's last successful lookup
  * @param lastError why the last lookup failed; empty if it succeeded
  * @param refused the unusable addresses in the last answer, each with the reason
- * @param former the addresses that earlier lookups returned and that are no longer in use
+ * @param former earlier addresses that are no longer in use
  */
 public record NameStatus(
         String host,

@@ -52,7 +52,7 @@ public final class NameWatch implements AutoCloseable {
     /** The estimated heap use of all resolved addresses, in bytes. */
     private long heapUsed;
 
-    /** @param sink gets the status after every lookup. It is called under a lock, in order, and must not block */
+    /** @param sink receives each lookup's result, in order. It must not block, because it runs under a lock */
     public NameWatch(Consumer<NameStatus> sink, NameResolver resolver, Optional<Path> file) {
         this(sink, resolver, file, System::nanoTime, InstantSource.system(), new Random());
     }
@@ -124,9 +124,9 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Saves DNS results in the cache file. The caller has already done the lookups.
+     * Saves the results of the caller's own DNS lookups in the cache file.
      *
-     * @param names maps each host name to its addresses. A name with an empty list keeps its cached addresses
+     * @param names the addresses of each host name. An empty list does not overwrite the cached addresses
      */
     public synchronized void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
@@ -149,7 +149,7 @@ public final class NameWatch implements AutoCloseable {
         return Optional.ofNullable(watched.get(host)).map(entry -> entry.first.copy());
     }
 
-    /** Looks a name up now, or returns the result of a running lookup. Returns empty if the name is not watched. */
+    /** Starts a DNS lookup unless one is running, and returns its future. Empty if the name is not watched. */
     public synchronized Optional<CompletionStage<NameStatus>> resolveNow(String host) {
         WatchedName entry = watched.get(host);
         if (entry == null || runner.isClosed()) {

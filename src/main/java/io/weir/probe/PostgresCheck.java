@@ -9,15 +9,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The check {@code :type :postgres}, using protocol version 3.0. A server passes even if it asks for a password or
- * rejects the user. A server fails while it is starting, stopping or out of connections.
+ * The PostgreSQL health check (protocol 3.0). The check fails if the server is starting, stopping or out of
+ * connections. A password request or a rejected user does not count as a failure.
  */
 record PostgresCheck() implements Check {
     private static final int VERSION = 3 << 16;
 
     /**
-     * The SQLSTATE codes that concern the check's user or database, not the server's health: invalid authorization
-     * (class 28), and a database that is missing, forbidden or closed.
+     * These SQLSTATE codes mean that a healthy server has denied the login. Either authorization failed (class 28), or
+     * the database is missing, forbidden or closed.
      */
     private static final Pattern DENIED = Pattern.compile("28...|3D000|42501|55000");
 

@@ -13,11 +13,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the child processes that a health check's external program leaves behind. Children are found by session ID,
- * because programs such as timeout(1) change their process group.
+ * Kills leftover child processes of health check commands. It finds them by session ID, because programs such as
+ * timeout(1) change their process group.
  *
- * <p>Daemons normally keep running, because programs such as ssh start them on purpose. If Weir has to kill the
- * program, Weir kills its daemons too. Daemons are found by an environment variable that they inherit.
+ * <p>A command such as ssh may start a daemon on purpose. So a daemon is killed only if Weir had to kill the command
+ * itself. An inherited environment variable identifies such daemons.
  */
 public final class ProcessReaper implements AutoCloseable {
 

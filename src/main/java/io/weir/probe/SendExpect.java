@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The dialogue of a check with its target: sends bytes, and reads until the response matches a pattern. Bytes are
- * represented as ISO 8859-1 characters, so that regular expressions work for text and binary protocols alike.
+ * Sends a health check's request, and reads until the response matches a regular expression. Each byte is decoded as
+ * one ISO 8859-1 character, so the expressions can also match binary data.
  */
 final class SendExpect {
     private static final int MAX_BYTES = 65_536;

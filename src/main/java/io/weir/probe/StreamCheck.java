@@ -22,7 +22,7 @@ record StreamCheck() implements Check {
         return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
     }
 
-    /** Checks only that the target accepts connections. The handshake is aborted unless a PROXY header is needed. */
+    /** Checks that the target accepts connections. Completes the TCP handshake only to send a PROXY header. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.clientPath().header().isEmpty()) {
             connection.halfOpen();
@@ -37,7 +37,7 @@ record StreamCheck() implements Check {
             MysqlCheck.logIn(
                     connection.dialogue(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
-            // Ignore the failed login: the target is probably not MySQL, and this check only needs to connect.
+            // The target is probably not a MySQL server. It accepted the connection, so the check still passes.
         }
         return result;
     }

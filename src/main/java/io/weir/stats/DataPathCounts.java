@@ -78,7 +78,7 @@ public interface DataPathCounts {
         return List.of();
     }
 
-    /** The number of failed connections that were counted but not logged, because too many came in one second. */
+    /** The number of connection failures that were not logged because of the log's per-second rate limit. */
     default long failuresOmitted() {
         return 0;
     }

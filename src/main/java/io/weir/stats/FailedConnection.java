@@ -8,12 +8,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A failed connection attempt. This includes an attempt that failed on one target and was retried on another.
+ * A failed connection attempt. It counts as failed even if Weir then tried another target.
  *
  * @param proxy the proxy's name; empty if the proxy was removed
  * @param target the target; empty if none was chosen
- * @param detail the data path's more specific reason, if any; {@code retried} if another target was tried
- * @param isPending whether the handshake is still waiting for an answer. No counter includes such an attempt yet
+ * @param detail the data path's reason code, if any. The code {@code retried} means that Weir tried another target
+ * @param isPending whether the handshake is still waiting for an answer. Pending attempts are not counted yet
  */
 public record FailedConnection(
         Instant time,

@@ -75,7 +75,7 @@ public final class FailureLog implements AutoCloseable {
         return entries.subscribe(capacity);
     }
 
-    /** The latest failed connections, newest first, including unanswered handshakes that have not timed out yet. */
+    /** Returns recent connection failures, newest first. A stalled handshake is listed even before it times out. */
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
         List<FailedConnection> all =
                 new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));

@@ -19,7 +19,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /** Starts processing events at once. The caller must already have set up the proxy names and the access log. */
+    /** Starts processing events. Set up the proxy names and the access log before calling this. */
     public void start() {
         stream.start();
         failures.start();

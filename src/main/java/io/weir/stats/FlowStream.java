@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The reader polls at least this often, because the old BPF programs do not wake it during an upgrade. */
+    /** The reader's longest sleep. During an upgrade, events from the old BPF programs do not wake the reader. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -50,7 +50,7 @@ public final class FlowStream implements AutoCloseable {
 
         void seen(FlowEvent event, RawEvent raw);
 
-        /** Called when a connection has a FIN or RST. Only the observer gets this event; subscribers do not. */
+        /** Called when the data path sees a FIN or RST. The stream's subscribers do not receive this event. */
         default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 

@@ -3,12 +3,11 @@ package io.weir.stats;
 import java.util.Locale;
 
 /**
- * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
- * the BPF code.
+ * The result of reading a TLS ClientHello for SNI routing. The order must match {@code enum hello_outcome} in C.
  *
- * <p>The outcomes from {@link #UNKNOWN_NAME} to {@link #INCOMPLETE} send the connection to a source route or the
- * default target. With {@code :when-no-name :reject}, the outcomes from {@link #UNREADABLE} to {@link #INCOMPLETE}
- * reset the connection instead.
+ * <p>If no SNI route matches, the connection goes to a source route or the default target. The option {@code
+ * :when-no-name :reject} resets the connection instead, but only for {@link #UNREADABLE}, {@link #NOT_TLS}, {@link
+ * #SILENT} and {@link #INCOMPLETE}.
  */
 public enum HelloOutcome {
     ROUTED,

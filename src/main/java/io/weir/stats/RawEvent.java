@@ -46,6 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** Requests a keepalive probe of a TCP connection. If {@code isDeleted}, requests an RST to both ends instead. */
+    /** Asks user space to probe both ends of a TCP connection. If {@code isDeleted}, the aim is to reset them. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

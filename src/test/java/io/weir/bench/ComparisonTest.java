@@ -17,7 +17,7 @@ class ComparisonTest {
     Path directory;
 
     @Test
-    void a_comparison_prints_the_median_minimum_and_maximum_of_the_per_round_ratios() throws IOException {
+    void a_benchmark_comparison_prints_the_median_lowest_and_highest_ratio_of_all_rounds() throws IOException {
         List<String> lines = Comparison.lines(
                 List.of(run("SYN", 90), run("SYN", 100), run("SYN", 330)),
                 List.of(run("SYN", 100), run("SYN", 200), run("SYN", 300)));

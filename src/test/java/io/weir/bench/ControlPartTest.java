@@ -22,8 +22,8 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // Simulate 3 rounds, in which the versions take turns to run first. The current version's times are 1, 4 and 9.
-        // The release's times are 4, 10 and 10.
+        // The times of the 3 rounds, as (current, release), are (1, 4), (4, 10) and (9, 10). The arguments are in
+        // execution order, and the release runs first in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -33,7 +33,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_benchmark_comparison_with_an_unreleased_commit_has_no_performance_goal() throws Exception {
+    void a_benchmark_has_no_performance_goal_if_its_baseline_is_an_unreleased_commit() throws Exception {
         Row row = against(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
@@ -41,8 +41,8 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failed_baseline_benchmark_is_fatal_only_if_the_baseline_is_a_release() throws Exception {
-        // Here the baseline is an unreleased commit. Its benchmark fails, and the report just notes the failure.
+    void a_comparison_tolerates_a_benchmark_failure_in_an_old_commit_but_not_in_a_release() throws Exception {
+        // REVISION is an unreleased commit, so its failure only adds a note to the report.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");
@@ -51,7 +51,7 @@ class ControlPartTest {
     }
 
     @Test
-    void scaling_is_checked_only_between_input_sizes_that_differ_by_a_factor_of_ten() throws Exception {
+    void a_benchmark_gets_a_scaling_goal_only_when_its_input_size_grows_tenfold() throws Exception {
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 
         assertThat(rows)

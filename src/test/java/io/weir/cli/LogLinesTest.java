@@ -30,14 +30,13 @@ class LogLinesTest {
         assertThat(LogLines.priority(Level.DEBUG)).isEqualTo("<7>");
     }
 
-    /** The journal treats each line as a separate message. */
+    /** Every line needs its own prefix, because the systemd journal stores each line as a separate message. */
     @Test
     void every_line_of_a_journal_message_gets_the_priority_prefix() {
         assertThat(LogLines.withPriority(Level.WARN, "refused: EACCES\n  R1 is no pointer\n\n  processed 3\n"))
                 .isEqualTo("<4>refused: EACCES\n<4>  R1 is no pointer\n\n<4>  processed 3\n");
     }
 
-    /** Also checks that a log line begins with the time and the level. */
     @Test
     void log_lines_include_stack_traces_only_on_request() {
         LoggingEvent event = new LoggingEvent(

@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_can_be_an_alias_for_the_address_of_this_node() {
+    void a_vip_resolves_to_this_node_after_this_node_has_answered_on_it() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();

@@ -115,7 +115,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void the_codec_reports_the_member_status_in_outgoing_gossip_to_a_callback() {
+    void encoding_a_gossip_message_passes_its_member_status_to_a_callback() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
@@ -183,7 +183,7 @@ class AllowlistCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void a_truncated_message_or_one_with_trailing_bytes_is_refused(Message message) {
+    void messages_with_missing_or_extra_bytes_are_refused(Message message) {
         byte[] bytes = codec.bytes(message);
         for (int length = 0; length < bytes.length; length++) {
             byte[] cut = Arrays.copyOf(bytes, length);
@@ -194,8 +194,8 @@ class AllowlistCodecTest {
     }
 
     /**
-     * A corrupt length field must not make the parser allocate more memory than the message has bytes. The parser may
-     * throw only IllegalArgumentException.
+     * The parser may throw only IllegalArgumentException. In particular, a corrupt length field must not cause a huge
+     * allocation.
      */
     @Test
     void a_randomly_damaged_message_is_either_parsed_or_refused() {

@@ -50,7 +50,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** The simulated VIP, which nodes use as a seed to join the cluster. Empty until {@link #layVip} is called. */
+    /** A simulated VIP through which nodes can join the cluster. Empty until {@link #layVip} is called. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {
@@ -100,7 +100,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Creates the cluster transport for an impostor node. The impostor uses the name of a running cluster member. */
+    /** Creates the cluster transport of an impostor: a node that claims the name of a running member. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);
@@ -137,10 +137,7 @@ public final class Fabric implements AutoCloseable {
         wires.cut(net + other, net + one);
     }
 
-    /**
-     * Gives a node a second address, which simulates a VIP. Nodes that start later use this address as an additional
-     * seed to join the cluster.
-     */
+    /** Simulates a VIP by giving a node a second address. Nodes that start later have the VIP in their seed list. */
     void layVip(int node) throws IOException {
         vip = Optional.of(new Seed(net + 200, PORT));
         wires.lay(net + 200, net + node, PORT);

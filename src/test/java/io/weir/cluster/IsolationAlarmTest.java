@@ -26,7 +26,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void a_node_that_loses_all_peers_a_second_time_raises_the_alarm_after_a_delay() {
+    void the_alarm_delay_restarts_when_the_node_is_isolated_again() {
         alarm.update(true, START + 100);
         alarm.update(false, START + 500);
         assertThat(alarm.update(true, START + 600)).isFalse();

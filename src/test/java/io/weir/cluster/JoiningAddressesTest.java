@@ -33,7 +33,7 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void a_node_waits_for_a_seed_again_once_the_seed_stops_refusing_connections() {
+    void a_node_waits_for_a_seed_to_join_when_the_seed_becomes_reachable_again() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);
@@ -41,8 +41,8 @@ class JoiningAddressesTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
-        // The host name SEED points to PEER, which has already joined. The node caches this alias for VALID_NANOS. Even
-        // after that time, it must not wait for SEED to join.
+        // SEED is a host name of PEER, which has already joined. So the node must not wait for SEED, even after the
+        // cached alias has expired.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

@@ -148,7 +148,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_frame_is_not_delivered_if_another_node_has_taken_the_recipients_address() throws IOException {
+    void a_frame_is_not_delivered_if_the_wrong_node_answers_at_the_destination_address() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
@@ -242,8 +242,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // Either of the two nodes with the same name may leave the cluster. Normally the newer node leaves, but
-            // these nodes started almost simultaneously, so their random boot ids decide.
+            // Normally the newer node leaves the cluster. Here both nodes started at almost the same time, so their
+            // random boot ids decide which one leaves. Accept either result.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

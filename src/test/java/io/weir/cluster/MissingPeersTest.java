@@ -63,7 +63,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void after_the_forget_command_a_seed_node_is_still_dialed_but_not_reported_as_missing() {
+    void a_forgotten_seed_is_no_longer_reported_as_missing_but_is_still_dialed() {
         search.met(address(9));
 
         search.forget(address(3));

@@ -36,7 +36,7 @@ class NodeIdFileTest {
     }
 
     @Test
-    void the_error_for_an_unwritable_node_id_file_suggests_setting_node_id() throws IOException {
+    void the_error_suggests_configuring_a_node_id_if_the_id_file_is_unwritable() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "").resolve("node-id");
         assertThatThrownBy(() -> NodeIdFile.of(file)).hasMessageContainingAll(file.toString(), "write a :node-id");
     }

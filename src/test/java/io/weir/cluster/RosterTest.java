@@ -36,7 +36,7 @@ class RosterTest {
     }
 
     @Test
-    void a_silent_node_is_suspected_until_it_refutes_the_suspicion() {
+    void a_suspected_node_recovers_only_by_announcing_a_higher_incarnation_number() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.suspect(BOOT, 0, 0))
                 .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT, HERE));
@@ -47,7 +47,7 @@ class RosterTest {
     }
 
     @Test
-    void an_unrelated_node_that_answers_at_the_address_of_a_member_is_refused() {
+    void a_connection_to_a_cluster_member_is_refused_if_the_wrong_node_answers() {
         NodeId lb3 = new NodeId("lb-3");
         PeerAddress elsewhere = new PeerAddress("192.0.2.9", 7946);
         peers.added(LB2, BOOT, HERE, 0);
@@ -60,7 +60,7 @@ class RosterTest {
     }
 
     @Test
-    void a_cluster_link_to_an_existing_member_must_not_go_through_a_vip() {
+    void a_cluster_connection_is_closed_if_it_reaches_a_known_member_through_a_vip() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -140,7 +140,7 @@ class RosterTest {
     }
 
     @Test
-    void removing_a_second_node_with_the_same_name_does_not_report_the_first_as_dead() {
+    void a_node_is_not_declared_dead_when_another_node_with_the_same_name_is_removed() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

@@ -109,7 +109,7 @@ class SharedFactsTest {
         fabric.close();
     }
 
-    /** This test also checks that a drain or undrain command on one node takes effect on all nodes. */
+    /** Starts a drain on one node, and later undrains on another. Both commands must take effect on all nodes. */
     @Test
     void a_drain_completes_only_when_no_node_has_any_connections_left() {
         nodes.get(1).connections.set(3);
@@ -267,7 +267,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_malformed_frame_is_refused_and_a_frame_of_another_version_is_ignored() {
+    void malformed_frames_and_frames_with_an_unsupported_version_are_counted_separately() {
         NodeId peer = fabric.node(2).self();
         assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {1, 9, 9}))
                 .isTrue();

@@ -123,7 +123,7 @@ class ChangesTest {
     }
 
     @Test
-    void swapping_the_two_configurations_does_not_change_which_keys_differ() {
+    void a_diff_lists_the_same_keys_in_both_directions() {
         Seed.times(100, random -> {
             Desired one = new RandomConfig(random.nextLong()).desired();
             Desired other = new RandomConfig(random.nextLong()).desired();

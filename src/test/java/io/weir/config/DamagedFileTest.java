@@ -46,7 +46,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void the_admin_api_counts_as_disabled_unless_the_damaged_file_enables_it() {
+    void the_admin_api_defaults_to_disabled_in_a_damaged_configuration_file() {
         assertThat(DamagedFile.location("{:proxies [").adminApi().enabled()).isFalse();
         assertThat(DamagedFile.location(FILE.replace(":enabled true", ":enabled false"))
                         .adminApi()

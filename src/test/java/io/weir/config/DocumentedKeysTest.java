@@ -57,8 +57,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the default and range that the manual must show for a key. For {@code :type}, returns only the default,
-     * because the allowed values are listed separately in docs/health-checks.md.
+     * Returns the text that the manual must show for a key: its default and its allowed values. Omits the allowed
+     * values of {@code :type}, because docs/health-checks.md lists them.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

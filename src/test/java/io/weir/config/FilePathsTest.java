@@ -49,7 +49,7 @@ class FilePathsTest {
     }
 
     @Test
-    void unchanged_and_omitted_file_paths_are_accepted() {
+    void a_new_configuration_may_keep_or_omit_the_current_file_paths() {
         assertThat(FilePaths.moved(with(ALL), with(ALL))).isEmpty();
         assertThat(FilePaths.moved(with(ALL), with(""))).isEmpty();
     }

@@ -44,7 +44,7 @@ final class HostileTextTest {
     }
 
     @Test
-    void more_than_a_million_values_are_refused() {
+    void a_configuration_with_more_than_a_million_values_is_refused() {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + "1 ".repeat(1_000_000) + "]}", "config.edn"))
                 .hasMessage("config.edn:1: more than 1000000 values");
     }

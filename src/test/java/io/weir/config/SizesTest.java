@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void the_heap_estimate_counts_the_addresses_of_a_host_name_once_per_proxy() {
+    void the_heap_estimate_for_a_host_name_includes_every_proxy_that_uses_it() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

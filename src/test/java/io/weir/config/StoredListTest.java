@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_embedded_access_list_in_format_1_is_readable_without_its_source_file() {
+    void an_access_list_embedded_in_the_configuration_is_readable_without_its_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
@@ -61,9 +61,8 @@ class StoredListTest {
     }
 
     /**
-     * A cluster-wide configuration must not name files outside the node's configuration directory. This test tries to
-     * get around that rule with "." or ".." in the path of an access list. Weir must refuse the path, even though the
-     * configuration embeds a copy of the list.
+     * A shared configuration may name only files in the node's configuration directory. A "." or ".." in a path must
+     * not bypass this rule. The rule applies even if the configuration includes a copy of the file.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

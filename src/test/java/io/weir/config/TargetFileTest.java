@@ -175,7 +175,7 @@ class TargetFileTest {
     /** In these targets, "srv" and "file" are host names. They do not mean an SRV record or a target file. */
     @ParameterizedTest
     @ValueSource(strings = {"srv:80", "file:8080", "file:any"})
-    void a_host_named_srv_or_file_is_not_mistaken_for_a_discovery_source(String target) {
+    void the_words_srv_and_file_are_host_names_if_a_port_follows(String target) {
         assertThat(TargetSource.parse(target)).isEmpty();
     }
 

@@ -67,8 +67,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // A second detach must also keep the clsact qdisc. Weir removes the qdisc only if it has a record of creating
-        // it, and the first detach deleted that record.
+        // Detach again. The clsact qdisc must still stay, because the first detach gave up Weir's ownership of it.
         assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -106,8 +106,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void stale_connection_counters_are_eventually_deleted() throws Exception {
-        // A removed target leaves stale counters behind. Weir deletes them after 256 removals, or when a new target
-        // reuses an old index.
+        // Weir does not delete the counters of a removed target at once. It cleans up after every 256 removals, and
+        // before it gives a removed target's index to a new target.
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -163,7 +163,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_ip_address_is_protected_from_direct_access_while_any_target_uses_that_address() throws Exception {
+    void an_address_stays_in_the_target_hosts_map_until_its_last_target_is_removed() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {

@@ -127,7 +127,8 @@ class PeerFlowsTest extends PeerFlowsFixture {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            // Target 2 has no flows, but counts as in use until the replicated flows have been scanned.
+            // Until Weir has scanned the replicated flows, it assumes that every target is in use. That includes target
+            // 2, which has no flows.
             assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();

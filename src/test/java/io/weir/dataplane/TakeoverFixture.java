@@ -96,16 +96,16 @@ abstract class TakeoverFixture {
     }
 
     /**
-     * Runs a BPF map migration and simulates a crash. The first call crashes after step 1, the second after step 2, and
-     * so on.
+     * Runs a BPF map migration, and simulates a crash partway through. Each call crashes one step later than the
+     * previous call.
      *
-     * @param earlier the crash points that were already tested; this method appends the new crash point
+     * @param earlier the steps at which previous calls crashed. This call adds its own step
      * @return false if the migration finished without a crash
      */
     boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // Stub programs load faster, but forward nothing. They suffice if the simulated crash comes before REPLACED,
-        // the step that attaches the new programs.
+        // If the crash comes before Step.REPLACED, the new programs are never attached and forward nothing. Use stubs
+        // in that case, because they load faster.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

@@ -60,7 +60,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     @Test
     @Order(3)
-    void the_old_connection_limit_still_applies_after_a_crash_during_a_restart() throws Exception {
+    void a_restart_that_crashes_leaves_the_old_connection_limit_in_effect() throws Exception {
         // The new process crashes before it has replaced the BPF programs.
         Settings more = lab.settings().withMaxConnections(20_000);
         List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));

@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The previous test leaves unread flow events in the shared data path. The case {@code Change.ABI} discards them,
-     * so it must run first.
+     * {@code Change.ABI} must be the first case. It discards the unread flow events of the previous test, which the
+     * other case would count as its own.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -155,10 +155,11 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Makes two flows end during a BPF map migration. Closes one new and one existing connection, and waits for both
-     * flows to time out.
+     * Closes a new and an existing connection in the middle of a BPF map migration, and waits for their flows to time
+     * out.
      *
-     * <p>This happens twice: before the switch to the new maps (step COPIED), and after the switch (step EXPIRY).
+     * <p>Acts only at two steps of the migration: COPIED (before the switch to the new maps) and EXPIRY (after the
+     * switch).
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
@@ -233,9 +234,12 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Forces the next start of the data path to copy the flows to new BPF maps, and returns the settings for that
-     * start. {@code Change.ABI} renames the map directory, so that it seems to belong to another Weir version. {@code
-     * Change.SIZE} changes the connection limit.
+     * Prepares a restart that must migrate the flows to new BPF maps. Returns the settings for the restart.
+     *
+     * <ul>
+     *   <li>{@code ABI} simulates an upgrade, by renaming the directory of the pinned maps.
+     *   <li>{@code SIZE} resizes the flow table, by changing the connection limit.
+     * </ul>
      */
     private Settings prepare(Change change, int round) throws IOException {
         if (change == Change.ABI) {

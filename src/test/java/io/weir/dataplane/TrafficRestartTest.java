@@ -37,8 +37,8 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // Simulate an upgrade from Weir's first release, which had no Bloom filter of VIPs. Adding a wildcard
-                // listener zeroes that filter, so the restarted node must rebuild it.
+                // Zero the Bloom filter of VIPs by briefly adding a wildcard listener. This simulates Weir's first
+                // release, which had no such filter. The restarted node must rebuild the filter.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(
@@ -69,8 +69,8 @@ class TrafficRestartTest {
                         lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
                     conversation.exchange(4);
                     conversation.hangUp();
-                    // Wait until the closed flow expires. The flow counters must return to exactly zero, although the
-                    // resize copied the flow to a new table.
+                    // Resizing the table must not corrupt the flow counters. They must return to zero when the closed
+                    // flow expires.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
                     assertThat(third.counters().expiry().flows()).isZero();
                 }

@@ -97,8 +97,7 @@ class TrafficTest {
 
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
-        // Count the deleted flows left over from earlier tests. They still occupy the flow table, so the expected table
-        // usage below includes them.
+        // Flows that earlier tests deleted still occupy the flow table. Add them to the expected table usage below.
         long deleted = dataplane.counters().expiry().flows();
         try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
@@ -168,7 +167,7 @@ class TrafficTest {
     }
 
     @Test
-    void a_new_connection_wakes_the_reader_of_events() throws Exception {
+    void a_new_connection_wakes_a_thread_that_waits_for_flow_events() throws Exception {
         lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.TC, "10.0.1.1", "10.0.2.2"));
         try (ServerSocket server = lab.listen("10.0.2.2");
                 EventSource events = dataplane.events()) {

@@ -115,7 +115,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void a_data_path_is_read_only_from_another_network_namespace() throws Exception {
+    void another_network_namespace_can_inspect_a_data_path_but_cannot_change_it() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
 
         assertOtherNamespaceLearnsWhereItIsAttached();
@@ -135,8 +135,8 @@ class TwoDataPathsTest {
     }
 
     /**
-     * Queries the data path from another network namespace, and asserts that the answer names the data path's
-     * namespace. The interface name is not enough, because both namespaces have a "front0".
+     * The data path is attached to "front0" in the namespace "lb". The namespace "other" also has a "front0". Asserts
+     * that a query from "other" does not confuse the two interfaces, and directs the user to "lb".
      */
     private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();

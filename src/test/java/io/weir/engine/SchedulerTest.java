@@ -119,11 +119,11 @@ class SchedulerTest {
     }
 
     /**
-     * A task must inherit the network namespace of the submitting thread. The test uses an InheritableThreadLocal as a
-     * stand-in for the namespace, because a new thread inherits both from its creator.
+     * A task must run in the network namespace of the thread that submitted it. A thread inherits its namespace from
+     * its creator, so the test checks who created the task's thread. An InheritableThreadLocal reveals that.
      */
     @Test
-    void a_task_runs_on_a_platform_thread_created_by_the_submitting_thread() {
+    void a_task_runs_on_a_platform_thread_that_inherits_the_context_of_the_caller() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();
         CompletableFuture<String> seen = new CompletableFuture<>();
         scheduler.every("earlier", SHORT, () -> {});

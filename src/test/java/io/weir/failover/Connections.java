@@ -39,7 +39,7 @@ public final class Connections {
      */
     private static final int AT_ONCE = 8;
 
-    /** How many of every ten long-lived connections send requests continuously. See {@link Kind#BUSY}. */
+    /** One in ten long-lived connections sends requests continuously. See {@link Kind#BUSY}. */
     private static final int BUSY = 1;
 
     private static final int PUSH = 1;
@@ -141,8 +141,8 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Close the connection on schedule, even if it was opened late. Otherwise more than YOUNG connections could
-            // be open at once.
+            // Count the lifetime from the planned start, not the actual start. Otherwise a delay could push the number
+            // of open connections above the limit YOUNG.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

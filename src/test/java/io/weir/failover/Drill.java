@@ -140,8 +140,9 @@ public final class Drill implements AutoCloseable {
     /**
      * Starts the client's long-lived and short-lived connections, and waits until the traffic is steady.
      *
-     * @param each the normal rate of new connections per second
-     * @param before the rate of a one-second burst before each measurement; used only if above the normal rate
+     * @param each the normal number of new connections per second
+     * @param before the number of new connections in the last second before a measurement; ignored if it is below the
+     *     normal rate
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -190,10 +191,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now. This may not be the first node that took it, because two VRRP backups can
-     * become master at once.
+     * Returns the node that has the VIP now, or {@code first} if no node has it. The VIP can move again after a
+     * failover, because two VRRP backups can become master at once.
      *
-     * @param first the node that took the VIP first; returned if no node has the VIP now
+     * @param first the node that took the VIP first
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);

@@ -22,7 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /** Connections opened just before the failover, at most 0.1 s before the measurement started. */
+        /** Connections that were at most 0.1 s old when the measurement started. */
         YOUNGEST
     }
 

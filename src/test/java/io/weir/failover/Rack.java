@@ -228,8 +228,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Disconnects both interfaces of a host at once. The two switch ports are taken down as one link group, so
-     * processes are notified only after both are down.
+     * Disconnects both interfaces of a host. One command takes both links down, so no process is notified while one
+     * link is still up.
      */
     public Instant cut(Place place) {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");

@@ -21,7 +21,7 @@ final class Talk {
 
     /** The traffic pattern of a test connection. */
     enum Kind {
-        /** The connection sends a request at a fixed interval. */
+        /** The connection sends requests at regular intervals. */
         BUSY,
         /** The connection sends one request, and then stays idle until it is checked at the end of a measurement. */
         IDLE,
@@ -175,8 +175,13 @@ final class Talk {
     }
 
     /**
-     * Whether this open connection has waited longer than {@link #BEHIND} for data. Also returns true if no data has
-     * arrived after the time {@code since}, except for a {@link Kind#PUSH} connection.
+     * Whether this connection is open but stalled.
+     *
+     * <ul>
+     * <li>A {@link Kind#PUSH} connection is stalled if it has received nothing for longer than {@link #BEHIND}.
+     * <li>Any other connection is stalled if it has received nothing after the time {@code since}, or if a
+     *     response takes longer than {@link #BEHIND}.
+     * </ul>
      */
     boolean isBehind(long since, long now) {
         if (ended) {

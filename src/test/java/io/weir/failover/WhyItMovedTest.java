@@ -89,7 +89,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_late_timer_on_only_one_cpu_does_not_count_as_a_stall_of_the_whole_machine() {
+    void a_stall_of_one_cpu_does_not_count_as_a_stall_of_the_whole_machine() {
         Lateness lateness = new Lateness(2);
         lateness.add(1, late(0, 100));
 

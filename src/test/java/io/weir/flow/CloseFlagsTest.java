@@ -73,7 +73,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_late_close_flag_update_does_not_recreate_a_closed_flow() {
+    void a_late_fin_event_does_not_recreate_a_closed_flow_on_the_peer() {
         nodes.carry(owner, 1);
         FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);
@@ -83,11 +83,11 @@ class CloseFlagsTest {
     }
 
     /**
-     * While the peer restarts, it may forward a connection's FINs without reporting them. TCP probes let the node find
-     * such closed connections.
+     * The probes find connections that closed during the restart. Their FINs may have passed through the peer while it
+     * could not report them.
      */
     @Test
-    void a_node_sends_tcp_probes_when_a_restarted_peer_is_back_in_sync() {
+    void a_node_probes_its_tcp_connections_after_a_peer_has_restarted_and_resynced() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

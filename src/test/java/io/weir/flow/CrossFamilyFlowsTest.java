@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void flows_without_ipv4_ipv6_translation_are_replicated_in_the_older_frame_formats() {
+    void a_flow_keeps_its_older_replication_format_unless_it_is_translated_between_ipv4_and_ipv6() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -88,7 +88,7 @@ class CrossFamilyFlowsTest {
      * use an older version.
      */
     @Test
-    void a_replication_frame_with_the_wrong_version_for_its_flows_is_refused() {
+    void a_replication_frame_is_refused_if_its_version_does_not_match_its_content() {
         byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
         crossing[0] = 6;
         byte[] plain = FlowFrameWriter.write(frame(SAME_FAMILY));

@@ -18,7 +18,7 @@ class DisabledReplicationTest {
     }
 
     @Test
-    void a_node_without_replication_does_not_answer_a_peer_that_has_also_disabled_it() {
+    void two_nodes_with_replication_disabled_do_not_answer_each_other() {
         byte[] silence = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         Link link = new Link(new NodeId("peer"), FlowKind.PLAIN, true, new ArrayList<>());
         DisabledReplication replication = new DisabledReplication();

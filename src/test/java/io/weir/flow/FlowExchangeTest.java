@@ -184,7 +184,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_node_requests_flows_again_after_a_kernel_error_prevented_it_from_storing_them() {
+    void a_node_requests_the_flows_of_a_peer_again_if_the_kernel_failed_to_store_them() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
@@ -210,7 +210,7 @@ class FlowExchangeTest {
         assertThat(nodes.status(one).unprotected()).isZero();
     }
 
-    /** Also checks that a stalled peer gets all flows once it accepts data again. */
+    /** The peer stops reading while 120,000 flows are opened. When it resumes, it must still get all of them. */
     @Test
     void the_send_queue_for_a_stalled_peer_is_bounded() {
         nodes.run(Duration.ofSeconds(1));

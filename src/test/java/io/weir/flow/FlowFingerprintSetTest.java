@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void deduplication_keeps_only_the_last_update_of_a_flow_even_if_its_target_changed() {
+    void deduplication_keeps_only_the_last_update_of_each_flow() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();
@@ -197,7 +197,7 @@ class FlowFingerprintSetTest {
      * sets must have different digests.
      */
     @Test
-    void a_digest_collision_under_one_secret_does_not_occur_under_another_secret() {
+    void changing_the_secret_resolves_a_digest_collision() {
         List<FlowRecord> chosen = sameSums();
         List<FlowRecord> half = chosen.subList(0, chosen.size() / 2);
         List<FlowRecord> otherHalf = chosen.subList(chosen.size() / 2, chosen.size());
@@ -214,7 +214,7 @@ class FlowFingerprintSetTest {
         return set.digest();
     }
 
-    /** Finds an even number of flows in one hash bucket whose fingerprints (keyed hashes) XOR to zero. */
+    /** Constructs a digest collision: both halves of the returned list have the same digest under {@link #SECRET}. */
     private static List<FlowRecord> sameSums() {
         List<FlowRecord> bucket = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
@@ -224,8 +224,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // The result must have an even number of flows, because the caller splits it in half. Setting bit 0
-            // guarantees this: an odd number of 1 bits cannot XOR to zero.
+            // Set bit 0 of every fingerprint, so that only an even number of them can XOR to zero. The caller needs an
+            // even number of flows, because it splits them in half.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

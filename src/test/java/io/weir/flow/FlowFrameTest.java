@@ -67,7 +67,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_corrupted_frame_is_either_rejected_or_survives_a_round_trip() {
+    void a_corrupted_frame_is_rejected_unless_it_is_still_a_valid_encoding() {
         Seed.times(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
             switch (random.nextInt(3)) {

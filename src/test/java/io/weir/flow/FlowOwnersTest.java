@@ -37,7 +37,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_that_two_nodes_forward_stays_replicated_if_one_node_disables_replication() {
+    void a_flow_with_two_owners_stays_replicated_if_one_owner_disables_replication() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
@@ -129,7 +129,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_gets_a_replica_of_its_expired_flow_if_a_peer_still_forwards_the_flow() {
+    void a_flow_that_expires_on_its_old_owner_is_replicated_back_from_its_new_owner() {
         // The flow times out on node one, while node two is still forwarding its packets.
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        // Kill node one, and make node two believe that a node "lb-3" is also alive. Node two leaves half of the dead
-        // node's flows for "lb-3" to take over. These flows stay unclaimed, because "lb-3" does not exist.
+        // The surviving nodes split a dead node's flows among them. Add a fake survivor, "lb-3", which never takes over
+        // its half.
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
@@ -245,7 +245,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_survive_if_their_owner_reboots_while_the_peer_process_restarts() {
+    void a_restarted_process_takes_over_the_flows_of_a_peer_that_rebooted_meanwhile() {
         // Node one reboots, which empties its tables. Node two only restarts its process, so it keeps its replicas and
         // takes the flows over.
         nodes.carry(one, 100);

@@ -47,7 +47,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void each_flow_of_a_stopped_node_gets_one_new_owner_even_if_other_nodes_restart() {
+    void each_orphaned_flow_gets_exactly_one_new_owner_despite_node_restarts() {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 

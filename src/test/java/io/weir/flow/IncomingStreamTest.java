@@ -78,7 +78,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_peer_with_replication_disabled_counts_as_in_sync_until_it_dies() {
+    void a_live_peer_counts_as_in_sync_if_it_has_replication_disabled() {
         receive(FlowFrame.Silence.FRAME);
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
@@ -131,7 +131,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void the_sync_progress_counter_keeps_counting_when_the_peer_restarts_its_stream() {
+    void sync_progress_is_not_reset_when_the_peer_restarts_replication() {
         for (int attempt = 0; attempt < 20; attempt++) {
             begin();
             open(1);
@@ -140,7 +140,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void restarting_a_stream_without_sending_flows_does_not_count_as_sync_progress() {
+    void hello_frames_alone_do_not_count_as_sync_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }

@@ -57,7 +57,7 @@ class PortReuseTest {
     }
 
     @Test
-    void an_older_flow_is_replicated_again_after_a_newer_flow_with_the_same_5_tuple_closes() {
+    void if_two_flows_share_a_5_tuple_the_older_replica_is_restored_when_the_newer_flow_closes() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

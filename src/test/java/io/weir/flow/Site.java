@@ -39,8 +39,8 @@ final class Site {
     private long lives;
 
     /**
-     * The routing mode. With 0 or 1, one node gets all packets. With 2 or more, ECMP spreads the connections over the
-     * nodes, using this value as the hash seed.
+     * Controls how the simulated router picks a node. The values 0 and 1 send all packets to a single node. A higher
+     * value enables ECMP, and is the seed of its hash.
      */
     private int shuffle;
 
@@ -49,7 +49,7 @@ final class Site {
         final Key key;
         final Way way;
         final long opened;
-        /** The hosts that received a replica of this connection before the replication deadline. */
+        /** The hosts that had a copy of this connection {@code lagMs} after it was opened. */
         final Set<Machine> replicas = new HashSet<>();
 
         long lastPacket;
@@ -127,7 +127,7 @@ final class Site {
         return conversations;
     }
 
-    /** Sets whether the next kill of this node stops the whole host or only the process. */
+    /** Chooses how this node will fail: the whole host dies if {@code host} is true, otherwise only the process. */
     void dies(NodeId id, boolean host) {
         if (host) {
             hostDies.add(id);

@@ -65,7 +65,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void reusing_a_5_tuple_for_plain_and_sni_routed_flows_causes_no_resync() {
+    void peers_stay_in_sync_when_an_sni_flow_reuses_the_5_tuple_of_a_plain_flow_or_vice_versa() {
         one.open(1);
         nodes.run(MOMENT);
         one.tables.own.clear();
@@ -88,13 +88,13 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_replica_with_a_wrong_sequence_offset_is_repaired_after_a_checksum_mismatch() {
+    void the_periodic_checksum_comparison_repairs_a_wrong_sequence_offset_in_a_replica() {
         one.splice(1, 7);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Node one has changed the offset from 7 to 8, but the event was lost. Reconnect a peer, so that node one
-        // rescans its flows. The next checksum comparison then repairs the replica on node two.
+        // Node one never got the event for the new sequence offset, 8. A reconnect makes node one rescan its flows and
+        // find the change. The next checksum comparison then repairs the replica on node two.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

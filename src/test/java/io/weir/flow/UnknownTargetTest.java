@@ -32,7 +32,7 @@ class UnknownTargetTest {
     }
 
     @Test
-    void failover_is_blocked_while_any_flow_uses_a_target_that_the_backup_does_not_know() {
+    void the_backup_cannot_take_over_while_a_flow_uses_an_unknown_target() {
         master.close(2);
         assertThat(canTakeOver()).isFalse();
         master.close(3);
@@ -40,14 +40,14 @@ class UnknownTargetTest {
     }
 
     @Test
-    void failover_is_possible_again_once_all_clients_use_targets_known_to_the_backup() {
+    void failover_is_unblocked_when_clients_reconnect_to_targets_that_the_backup_knows() {
         master.open(2);
         master.open(3);
         assertThat(canTakeOver()).isTrue();
     }
 
     @Test
-    void reloading_the_backup_unblocks_failover_only_if_the_reload_adds_the_missing_target() {
+    void the_backup_cannot_take_over_until_a_reload_adds_the_missing_target() {
         backup.exchange.configured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();

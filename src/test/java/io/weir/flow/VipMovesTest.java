@@ -49,8 +49,8 @@ class VipMovesTest {
     }
 
     /**
-     * The old master sends one round of TCP probes. The replies reach the new master, which then takes over the
-     * connections.
+     * The probes make idle connections send a packet. That packet reaches the new master, which then takes the
+     * connection over.
      */
     @Test
     void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
@@ -72,9 +72,10 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The VIP is still routed to the old master, which receives one packet of each flow. A node gives up a flow
-        // only after 2 s without packets. So the backup keeps flow 0, whose packet comes right after the takeover. It
-        // gives up flow 1, whose packet comes 4 s later.
+        // The backup has taken over both flows, but their packets still reach the old master. The backup returns
+        // a flow to the master only if the flow has been idle on the backup for 2 s:
+        // - Flow 0 gets a packet right after the takeover, so the backup keeps it.
+        // - Flow 1 gets a packet 4 s later, so the backup returns it.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

@@ -75,7 +75,7 @@ abstract class AddressHookCases {
 
     /** The address hook is an external command that asks the cloud provider to route addresses to this node. */
     @Test
-    void a_failed_address_hook_is_reported_until_a_reload_runs_it_successfully() {
+    void an_address_hook_failure_is_reported_until_the_hook_succeeds() {
         inCloud("touch refuse");
         reload("", "");
         Await.until("the failure is reported", () -> !failures().isEmpty());

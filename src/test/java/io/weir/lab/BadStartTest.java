@@ -115,7 +115,7 @@ class BadStartTest {
 
     @Test
     void weir_run_fails_if_the_pin_path_holds_pins_of_another_program() throws IOException {
-        // The error must name the other program's pin, and Weir must not remove that pin.
+        // Pin an unrelated BPF map under the pin path. Weir must name that map in its error, and must not delete it.
         Files.createDirectories(weir.pins());
         Path foreign = weir.pins().resolve("somebodys");
         Run.command(

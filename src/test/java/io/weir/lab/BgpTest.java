@@ -40,7 +40,10 @@ class BgpTest extends BgpNodeFailureCases {
         }
     }
 
-    /** The connections use full NAT. One node goes on standby and returns, and then the other node loses power. */
+    /**
+     * The test opens full NAT connections. It puts one node on standby, brings it back, and then powers off the other
+     * node.
+     */
     @Test
     @Order(1)
     void connections_survive_a_node_failure_if_NAT_source_addresses_are_announced_by_bgp() throws Exception {
@@ -112,7 +115,7 @@ class BgpTest extends BgpNodeFailureCases {
         return cluster;
     }
 
-    /** This test also checks that BGP routes stay announced when the Weir process is killed. */
+    /** Killing the Weir process must not withdraw the routes. */
     @Test
     @Order(2)
     void a_node_withdraws_bgp_routes_when_on_standby_or_without_healthy_targets() throws Exception {
@@ -199,8 +202,8 @@ class BgpTest extends BgpNodeFailureCases {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                // lb-2 may not be ready yet, although the router has its route. Standby then fails with a different
-                // error, so retry until the expected error appears.
+                // Retry, because "weir standby" fails with a different error until lb-2 is ready. The router can learn
+                // the route to lb-2 before that.
                 Await.until(
                         "standby is refused because of the missing connections",
                         Duration.ofMinutes(1),

@@ -242,8 +242,8 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync and together hold two replicated connections. Only the total is checked, because a
-     * connection's owner can change: the node that receives the reply to a keepalive probe becomes the owner.
+     * Whether the nodes are in sync and hold two replicas in total. The number per node can vary, because a node takes
+     * a connection over when it receives the reply to a keepalive probe.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");

@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * The number of round robin cycles per measurement. One cycle is not always enough to notice that Weir still sends
-     * connections to a removed instance.
+     * Each measurement opens enough connections for this many round robin cycles. If Weir wrongly kept a removed
+     * instance, a single cycle might end before that instance's turn.
      */
     private static final int CYCLES = 2;
 
@@ -104,9 +104,9 @@ class ConsulTest {
     }
 
     /**
-     * Consul's UDP answer lists only three of the five instances, so Weir must retry over TCP. Weir retries only if the
-     * answer is marked as truncated, which requires Consul's "enable_truncate". The dnsmasq relay does not help,
-     * because it marks only answers above 512 bytes.
+     * Over UDP, Consul returns only three of the five instances. With "enable_truncate", it also sets the DNS
+     * truncation flag, which makes Weir retry over TCP. The queries pass through dnsmasq, but dnsmasq sets that flag
+     * only for answers above 512 bytes.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

@@ -158,8 +158,8 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // Expect a path MTU of 1380 at the IPv4 end, and 1420 at the IPv6 end. The router's MTU of 1400 applies
-                // after translation, which makes an IPv4 packet 20 bytes longer and an IPv6 packet 20 bytes shorter.
+                // The router's MTU is 1400. IPv4 packets grow by 20 bytes in translation, so the IPv4 end learns a path
+                // MTU of 1380. IPv6 packets shrink by 20 bytes, so the IPv6 end learns 1420.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(
@@ -242,7 +242,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void table_based_session_persistence_keeps_a_client_on_one_target_despite_round_robin() throws IOException {
+    void the_session_persistence_table_overrides_round_robin() throws IOException {
         for (String vip : Office.VIP.both()) {
             List<String> servers = serversOfSixConnections(vip, PERSISTENT);
             assertThat(servers).containsOnly(servers.getFirst());

@@ -84,7 +84,7 @@ abstract class DashboardActionCases {
     }
 
     @Test
-    void drain_and_undrain_work_by_keyboard_after_a_confirmation() {
+    void a_target_can_be_drained_and_undrained_with_the_keyboard() {
         page.open();
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER);

@@ -20,7 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the dashboard's totals, peers and history, in the browser of {@link DashboardTest}. */
+/** Tests how the dashboard shows totals, peers and history. {@link DashboardTest} provides the browser. */
 abstract class DashboardStatisticsCases {
 
     /** A configuration that uses the target 10.0.0.1 three times: twice in the proxy "web" and once in "api". */
@@ -79,7 +79,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void dashboard_totals_count_a_shared_target_once_and_ignore_the_search_filter() {
+    void proxy_totals_count_each_target_once_even_if_a_search_hides_it() {
         count("web", "10.0.0.1:80", 1);
         count("web", "10.0.0.2:80", 2);
         count("web", "10.0.0.3:80", 4);
@@ -104,7 +104,7 @@ abstract class DashboardStatisticsCases {
     }
 
     @Test
-    void the_dashboard_shows_peers_the_config_revision_and_where_targets_were_discovered() {
+    void the_dashboard_shows_cluster_and_service_discovery_details() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
         rig.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
         rig.operations.replace(ConfigFile.parse(SHARED.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
@@ -120,7 +120,7 @@ abstract class DashboardStatisticsCases {
         assertThat(browser.complaints()).isEmpty();
     }
 
-    /** Also checks that the graph's history is cleared when the node restarts. */
+    /** This test also checks that a restart of the node clears the graph's history. */
     @Test
     void a_graph_shows_no_rate_after_missing_samples_or_a_counter_reset() {
         openPage();

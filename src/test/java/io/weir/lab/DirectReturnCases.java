@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // skip in the first mode (NATIVE): Weir is not running yet
+        if (next != XdpMode.NATIVE) { // NATIVE is tested first, when Weir is not running yet
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
@@ -252,8 +252,8 @@ abstract class DirectReturnCases {
     }
 
     /**
-     * Maps each proxy's name to the health of its first target. A value consists of the status (such as "unknown")
-     * followed by the target's JSON.
+     * Returns the health of each proxy's first target, by proxy name. Each value is a status such as "unknown", a
+     * space, and the target's JSON.
      */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();

@@ -82,7 +82,7 @@ abstract class DirectReturnChoiceCases {
         Await.until("datagrams are limited", () -> office.weir.verdict("source_limited") > 0);
     }
 
-    /** Least-connections balancing and draining both rely on connection counts, so the test uses these two features. */
+    /** Checks the counts through two features that depend on them: least-connections balancing and draining. */
     @Test
     void open_connections_are_counted_in_direct_server_return() throws IOException {
         configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that constant target changes break no connection and leak nothing. Each second, 50 of 1,000 health-checked
- * targets are replaced. The property {@code weir.churnSeconds} sets the duration (default: 300).
+ * Replaces 50 of 1,000 health-checked targets every second. No connection may break. The property {@code
+ * weir.churnSeconds} sets the duration (default: 300).
  *
- * <p>The leak check watches heap usage and the number of metrics. It starts after a warm-up, because Weir frees a
- * removed target only after a minute. Short runs skip the leak check, but still check the number of targets.
+ * <p>Heap usage and the number of metrics must stop growing after a warm-up. (They grow at first, because Weir keeps
+ * removed targets for a minute.) Short runs check only the number of targets instead.
  */
 @LabTest
 @Tag("slow")

@@ -13,8 +13,8 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
     }
 
     /**
-     * Creates a distribution from the number of answers per server. The weights belong to the servers web1, web2 and so
-     * on. Fails if any other server answered.
+     * Creates a distribution from the number of answers per server. {@code weights} lists the weights of web1, web2 and
+     * so on. Fails if an unlisted server has answered.
      */
     static Distribution of(Map<String, Integer> answers, Integer... weights) {
         List<Integer> counts = java.util.stream.IntStream.rangeClosed(1, weights.length)

@@ -118,7 +118,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void a_tentative_ipv6_source_address_is_not_tested() {
+    void doctor_skips_an_ipv6_source_address_during_duplicate_address_detection() {
         lb.run("""
                 sysctl -qw net.ipv6.conf.eth0.accept_dad=1 net.ipv6.conf.eth0.dad_transmits=200
                 ip address add 2001:db8::254/128 dev eth0
@@ -135,7 +135,7 @@ class DoctorSourceAddressTest {
     }
 
     @Test
-    void doctor_skips_a_nat_source_address_until_the_address_hook_succeeds() {
+    void doctor_tests_a_nat_source_address_only_after_the_cloud_has_routed_it_to_this_host() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
         run(
@@ -148,12 +148,12 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
-    /** The file is {@link RuntimeFile#ROUTED}. It lists the addresses that the network routes to this host. */
+    /** {@link RuntimeFile#ROUTED} lists the addresses that the network routes to this host. */
     @Test
-    void doctor_skips_a_source_address_if_the_routed_addresses_file_is_missing_or_invalid() throws IOException {
+    void doctor_needs_a_valid_list_of_routed_addresses_to_test_a_source_address() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Configure the :address-hook only for "weir doctor", not for the running node. Otherwise the node would
-        // overwrite RuntimeFile.ROUTED, which this test writes itself.
+        // This test writes the list of routed addresses itself. A node with an :address-hook would overwrite that file,
+        // so only "weir doctor" gets a configuration with the hook.
         String proxy = proxy("web", ":port 80", SOURCE);
         run(proxy, "");
         desired = ConfigFile.parse(

@@ -109,7 +109,7 @@ abstract class DrainCases {
         return own;
     }
 
-    /** Also checks that {@code weir drain --wait} fails if a connection is still open when the timeout expires. */
+    /** If the timeout expires first, {@code weir drain --wait} must exit with status 1. */
     @Test
     void the_wait_option_makes_the_drain_command_block_until_the_last_connection_ends() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");

@@ -234,8 +234,8 @@ class ExamplesTest {
     }
 
     /**
-     * This example needs its own JVM, started inside the test's network namespace. The reason is that health checks run
-     * on virtual threads, which always use the namespace in which their JVM was started.
+     * Runs the example in a separate JVM inside the test's network namespace. Health checks use virtual threads, which
+     * always run in the namespace where their JVM was started.
      */
     @Test
     @Order(4)

@@ -60,7 +60,8 @@ class FaultTest {
     }
 
     /**
-     * Also checks that Weir counts the lost frames. Weir learns of failed XDP redirects only from a kernel tracepoint.
+     * A kernel tracepoint is the only way for Weir to detect a failed XDP redirect. Weir must count these frames as
+     * lost.
      */
     @Test
     @Order(1)

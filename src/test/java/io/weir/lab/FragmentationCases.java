@@ -131,7 +131,7 @@ abstract class FragmentationCases {
     }
 
     @Test
-    void a_sender_that_sets_df_still_learns_the_mtu() throws Exception {
+    void path_mtu_discovery_works_for_packets_with_the_df_flag() throws Exception {
         try (Visit visit = Visit.open(office.client, Site.VIP_V4, Direction.TO_THE_TARGET.bulkPort())) {
             visit.greet(new byte[10_000]);
         }

@@ -78,7 +78,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void a_target_in_the_local_subnet_sees_the_VIP_as_the_source_address_for_every_client() throws IOException {
+    void the_nat_source_defaults_to_the_VIP_if_the_target_is_in_the_local_subnet() throws IOException {
         for (Host from : List.of(office.client, office.neighbour, office.near)) {
             assertSeen(from, TO_NEAR, "near", Office.VIP);
         }
@@ -107,7 +107,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void full_nat_leaves_ip_forwarding_off_so_targets_cannot_be_reached_directly() {
+    void a_full_nat_node_does_not_route_packets_addressed_directly_to_a_target() {
         for (String target : Office.CONTAINER.both()) {
             office.neighbour.ip("route replace " + target + " via " + Office.BALANCER.like(target));
         }

@@ -185,7 +185,7 @@ class FullNatChangeTest {
 
         @Test
         @Order(4)
-        void half_of_the_ports_are_reserved_for_full_nat_if_the_ephemeral_range_covers_all_ports() throws IOException {
+        void full_nat_reserves_the_upper_half_of_the_ports_if_all_ports_are_ephemeral() throws IOException {
             if (node == null || !node.isAlive()) {
                 startWithAllPortsEphemeral();
             }

@@ -29,7 +29,7 @@ abstract class HealthCases {
                 + "}";
     }
 
-    /** Also checks that the server regains its weight in steps after it is restarted. */
+    /** The test kills a server and later restarts it. After the restart, the server's weight must rise in steps. */
     @Test
     void a_killed_server_gets_no_connections_once_its_health_checks_fail() {
         // Lengthen each step of the server's weight ramp-up to 3 seconds, so that the test observes every step even on

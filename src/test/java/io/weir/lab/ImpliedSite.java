@@ -88,7 +88,7 @@ final class ImpliedSite implements AutoCloseable {
     /**
      * Configures a host's end of a link, and makes the other end the host's default gateway.
      *
-     * @param own the last number of the host's IP addresses: 1 or 2
+     * @param own 1 if the host's addresses end in .1 and the gateway's in .2, or 2 for the reverse
      */
     private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
         batch(
@@ -156,8 +156,7 @@ final class ImpliedSite implements AutoCloseable {
     /**
      * Starts Weir on the balancer host.
      *
-     * @param configuration a function that builds the text of the configuration file. It receives the settings that the
-     *     file must include
+     * @param configuration takes the required settings, such as the pin path, and returns the configuration file's text
      */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");

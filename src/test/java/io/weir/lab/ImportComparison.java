@@ -81,10 +81,7 @@ final class ImportComparison {
     private final Desired desired;
     private final ImpliedNetwork network;
     private final Set<String> down = new LinkedHashSet<>();
-    /**
-     * Maps each listener port to the answers received through HAProxy or nginx. It is cleared before each round of
-     * requests.
-     */
+    /** The answers that clients got through HAProxy or nginx in the current round of requests, by listener port. */
     private final Map<Integer, Set<String>> answered = new TreeMap<>();
 
     /** The ports on which HAProxy or nginx keeps sending some clients to a server that is down. */
@@ -274,8 +271,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether the name is two or more levels below a wildcard route's domain. For example, "*.example.com" does not
-     * match "b.a.example.com" in Weir, but the original HAProxy or nginx rule may match it.
+     * Whether the name has too many labels to match a wildcard route. In Weir, "*.example.com" matches "a.example.com"
+     * but not "b.a.example.com". HAProxy and nginx may match both.
      */
     private boolean isLonger(String name) {
         return !network.serverNames.contains(name)
@@ -296,8 +293,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether the answers through Weir are equivalent to those through HAProxy or nginx. Different servers of one pool
-     * can count as equivalent, because the programs use different hash functions.
+     * Whether Weir routed the request like HAProxy or nginx did. Weir uses a different hash function, so it may send a
+     * client to another server of the same pool.
      */
     private boolean areAlike(Question question, Set<String> original, Set<String> weir) {
         if (original.equals(weir) || question.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {

@@ -135,7 +135,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_address_in_a_local_subnet_is_reported_if_no_host_answers_arp_for_it() {
+    void an_on_link_address_that_does_not_answer_arp_is_reported() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(

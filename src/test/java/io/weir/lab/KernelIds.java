@@ -13,10 +13,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * The kernel IDs of the data path's BPF objects. These objects are the pinned maps, the pinned links, and every program
- * that uses one of the maps.
- */
+/** The kernel IDs of Weir's pinned BPF maps and links, and of all programs that use those maps. */
 record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -126,7 +126,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void ipv4_ipv6_translation_to_a_local_target_needs_no_configured_source_address() throws IOException {
+    void a_local_target_can_serve_the_other_ip_family_without_a_configured_nat_source_address() throws IOException {
         office.weir.reload(office.configuration(crossingToThisHost(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -200,10 +200,10 @@ class LocalClientsTest {
         }
     }
 
-    /** Relies on the previous test, which restarted the node with the same proxies. */
+    /** The restart happens in the previous test, so that test must run first. */
     @Test
     @Order(10)
-    void a_local_target_still_serves_clients_of_the_other_ip_version_after_a_restart() throws IOException {
+    void ipv4_ipv6_translation_to_a_target_on_this_host_still_works_after_a_restart() throws IOException {
         assertLocalTargetsServeTheOtherFamily();
     }
 
@@ -220,18 +220,17 @@ class LocalClientsTest {
     }
 
     /**
-     * With 10.78.0.1/24 on lo, Linux treats the whole subnet as local, including the unassigned address 10.78.0.2. A
-     * connection to 10.78.0.2:80 must bypass Weir and reach the local server. The proxy on port 80 does not set
-     * :local-clients.
+     * The test adds 10.78.0.1/24 to lo. Linux then treats 10.78.0.2 as local too, although no interface has that
+     * address. A wildcard listener without :local-clients must not intercept connections to 10.78.0.2.
      */
     @Test
     @Order(12)
-    void a_wildcard_listener_on_loopback_ignores_unassigned_addresses() throws IOException {
+    void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_an_address() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // The second proxy (port 81) exists only to set :local-clients. Without that option, Weir does not listen on lo
-        // in native XDP mode.
+        // In native XDP mode, Weir listens on lo only if some proxy has :local-clients. So add a dummy proxy with that
+        // option on port 81.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The requests must go through the firewall, so the test makes them larger than the backend link's MTU. Weir leaves
-     * the forwarding of such packets to the kernel.
+     * The firewall sees only packets that the kernel forwards. The test therefore sends requests that exceed the
+     * backend link's MTU, which Weir passes to the kernel.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -214,10 +214,10 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds the server's replies for a send/expect health check: one reply for each step that expects data.
+     * Builds the server's replies for a send/expect health check.
      *
-     * <p>Steps that only send data are skipped. The server cannot wait for each of them, because a single read may
-     * return the data of several steps.
+     * <p>Ignores the steps in which the check expects no reply. Their data may arrive in the same read as the next
+     * step's data, so the server cannot wait for it separately.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

@@ -43,7 +43,7 @@ abstract class NamedTargetCases {
     }
 
     @Test
-    void an_unresolvable_name_fails_the_start_and_leaves_nothing_behind() {
+    void startup_fails_cleanly_if_a_target_name_does_not_resolve() {
         try (ControlSite control = ControlSite.with(1)) {
             Dnsmasq.serve(control.site().balancer(), "10.0.0.1 other.site.test\n");
             Program.End end = new RestartableNode(control)

@@ -221,7 +221,7 @@ abstract class NatCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void iperf3_works_over_tcp_in_both_directions_and_over_udp(String vip) throws Exception {
+    void iperf3_works_for_tcp_uploads_tcp_downloads_and_udp(String vip) throws Exception {
         JsonNode sent = iperf(vip, "-P 2");
         assertMoved(sent);
         JsonNode fetched = iperf(vip, "-R");

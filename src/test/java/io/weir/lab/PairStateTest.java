@@ -38,8 +38,8 @@ class PairStateTest {
     /**
      * A placeholder target that no test connects to.
      *
-     * <p>Its port must differ from the real servers' ports, because the data path recognizes replies by port. Otherwise
-     * the placeholder could hide a bug that leaves a real server out of the BPF maps.
+     * <p>It needs a port of its own. The data path recognizes replies by their port, so with a shared port a test could
+     * pass even if the real server were missing from the BPF maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -102,7 +102,7 @@ class PairStateTest {
         new Weir(second, "lb2").reconfigure(config(2, currentProxies + file.proxy()));
     }
 
-    /** Relies on the test with {@code @Order(1)}, which has given the two nodes different targets. */
+    /** The previous test has left the two nodes with different targets. */
     @Test
     @Order(2)
     void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() {
@@ -114,7 +114,7 @@ class PairStateTest {
 
     @Test
     @Order(3)
-    void the_new_master_corrects_its_connection_count_after_missing_close_events() throws IOException {
+    void the_new_master_detects_closed_connections_that_the_old_master_never_reported() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
         Conversation kept = service.connect();
         List<Conversation> unreported = List.of(service.connect(), service.connect());
@@ -197,7 +197,7 @@ class PairStateTest {
         service.awaitOpen(second, 0);
     }
 
-    /** This test has no VIP that could fail over, so the client connects to each node's own address. */
+    /** The client connects directly to each node's own address, because this test has no VIP. */
     @Test
     @Order(6)
     void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
@@ -257,8 +257,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // If two nodes have the same ID, the cluster excludes the newer one. That is reliable only if they started more
-        // than 5 s apart.
+        // The test needs the cluster to reject the new node for its duplicate ID. The cluster rejects the younger node,
+        // but can reliably tell which is younger only if they started more than 5 s apart.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.
@@ -294,8 +294,9 @@ class PairStateTest {
         }
 
         /**
-         * Like {@link #start}, but without a connection limit. Each node reads its targets from its own file. The first
-         * node's file lists the server. The second node's file lists it only if {@code isOnBoth} is true.
+         * Starts a service with one server and no connection limit. Each node reads its targets from its own file.
+         *
+         * @param isOnBoth true to list the server in both nodes' files; false to list it only in the first node's file
          */
         static LimitedService discovered(String name, int number, String vip, int port, boolean isOnBoth) {
             LimitedService service = new LimitedService(lan.addHost(name, number), vip);

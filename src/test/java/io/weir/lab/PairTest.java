@@ -66,8 +66,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node 2 owns all flows. Node 1 gives up a flow only after its packets have been
-            // going to node 2 for 2 s.
+            // Keep sending traffic until node 2 owns all flows. Node 1 gives up a flow only after it has seen none of
+            // the flow's packets for 2 s.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();

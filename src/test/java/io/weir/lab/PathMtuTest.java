@@ -211,9 +211,8 @@ class PathMtuTest {
     /**
      * Sets the MTU of the link under test.
      *
-     * <p>For the load balancer's server-side link, also waits until the data path has refreshed its cached MTU. With a
-     * stale MTU, the data path would forward oversized GSO packets. A veth accepts those, so the expected ICMP error
-     * might never be sent.
+     * <p>The data path caches the MTU of its server-side link, so wait for the cache to refresh. Otherwise oversized
+     * GSO packets could pass through the veth without causing the expected ICMP error.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);
@@ -250,7 +249,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void path_mtu_discovery_works_for_sni_connections_with_a_hello_larger_than_the_mtu(Place place) throws Exception {
+    void path_mtu_discovery_works_with_sni_routing_and_a_large_client_hello(Place place) throws Exception {
         narrow(place);
 
         for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {

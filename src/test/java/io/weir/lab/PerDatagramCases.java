@@ -53,9 +53,8 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns the VIP for this forwarding mode. Direct server return needs a separate VIP, because the servers also
-         * hold that address. If full NAT used it as its source address, the servers would send their replies to
-         * themselves.
+         * Returns the VIP for this forwarding mode. Direct server return (DSR) and full NAT cannot share a VIP. DSR
+         * configures the VIP on the servers, so their full NAT replies to that VIP would never leave the server.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
@@ -134,7 +133,7 @@ abstract class PerDatagramCases {
     }
 
     @Test
-    void the_default_algorithm_spreads_the_datagrams_of_one_socket_over_the_servers() throws IOException {
+    void per_datagram_balancing_uses_all_servers_with_the_default_algorithm() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(servers(office.client, vip, SCATTERED, 60, 20)).containsOnly("one", "two");
         }

@@ -223,8 +223,8 @@ class PoolTest {
     }
 
     /**
-     * Runs early to speed up the other tests. The shared node starts with the large deny list, which slows down every
-     * reload and restart. This test ends by replacing that list with a short one.
+     * All tests share one node, whose large deny list makes reloads and restarts slow. This test shortens the list at
+     * its end, so running it early speeds up the other tests.
      */
     @Test
     @Order(2)

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
 
 /**
  * Tests the reuse of NAT source ports, with many short connections from one NAT address to one server. The server
- * closes first, so each port is reused while the server's old socket is still in TIME-WAIT.
+ * closes first, so its old socket is still in TIME-WAIT when a port is reused.
  *
- * <p>TCP timestamps may jump or disappear when a port is reused. Each client address has its own timestamp clock, and
- * one client host sends no timestamps.
+ * <p>The clients have different TCP timestamp clocks, and one client sends no timestamps. The server therefore sees
+ * inconsistent timestamps on a reused port.
  */
 final class PortChurn {
 

@@ -44,8 +44,8 @@ abstract class ProxyProtocolCases {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that make the server drop everything but SYNs. They keep the server's accept queue empty while the
-     * clients connect. A full queue would make the server drop the SYNs of later clients.
+     * Firewall rules that let only SYNs reach the server, so that no handshake completes there. Otherwise the first
+     * clients would fill the accept queue, and the server would drop the other clients' SYNs.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {
@@ -167,7 +167,7 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void the_proxy_header_survives_ipv4_ipv6_translation_without_retransmissions() throws Exception {
+    void the_proxy_protocol_works_between_ipv4_and_ipv6_and_causes_no_tcp_timeouts() throws Exception {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip, ACROSS_TO_NGINX);
@@ -241,8 +241,8 @@ abstract class ProxyProtocolCases {
     }
 
     /**
-     * The server uses SYN cookies, and delays accept() until its accept queue has overflowed. The overflow makes the
-     * server's kernel drop segments with PROXY headers. Every connection must still deliver its header.
+     * The server uses SYN cookies. While its accept queue is full, its kernel drops the segments that carry the PROXY
+     * headers. Once the server calls accept(), it must still receive a header on every connection.
      */
     @Test
     @Order(6)

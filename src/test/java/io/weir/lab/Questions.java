@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Chooses the requests for testing an imported configuration. The test sends them both to Weir and to HAProxy or nginx.
- * They cover every port on which either program listens.
+ * Generates requests for comparing Weir with HAProxy or nginx after a configuration import. The requests cover every
+ * port on which either program listens.
  */
 final class Questions {
 
@@ -31,7 +31,11 @@ final class Questions {
 
     private Questions() {}
 
-    /** Returns the test requests. {@code sockets} is the {@code ss} output for HAProxy's or nginx's listeners. */
+    /**
+     * Builds test requests for the ports on which Weir or the original load balancer listens.
+     *
+     * @param sockets the listening sockets of HAProxy or nginx, as printed by {@code ss}
+     */
     static List<Question> of(List<String> sockets, Desired imported, ImpliedNetwork network) {
         Map<Port, Set<IpAddress>> ports =
                 new TreeMap<>(Comparator.comparing(Port::number).thenComparing(Port::protocol));

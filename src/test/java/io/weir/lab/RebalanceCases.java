@@ -61,11 +61,10 @@ abstract class RebalanceCases {
     }
 
     /**
-     * A rebalance resets connections, so that their clients reconnect to the new server. A few clients may reach the
-     * two original servers again, which keep 2 of the 4,099 lookup table slots.
+     * Each server's connection count may be off by 5 %, because a few clients can reconnect to an old server. (During
+     * the rebalance, the old servers still have 2 of the 4,099 Maglev slots.)
      *
-     * <p>The test therefore allows a 5 % error in each server's connection count. The chance of a false failure is
-     * below 1e-10.
+     * <p>With this tolerance, the chance of a false failure is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({
@@ -75,7 +74,7 @@ abstract class RebalanceCases {
         "nat, maglev, 300, 7004",
         "dsr, maglev, 300, 7005"
     })
-    void rebalancing_moves_a_third_of_the_connections_to_a_newly_added_third_server(
+    void a_rebalance_gives_a_new_server_its_fair_share_of_the_connections(
             String mode, String algorithm, int count, int port) {
         String vip = mode.equals("dsr") ? Office.VIP.v4() : Office.SPARE.v4();
         String proxy =

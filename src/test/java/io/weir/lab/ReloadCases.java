@@ -78,7 +78,7 @@ abstract class ReloadCases {
         return Crowd.ask(40, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
     }
 
-    /** The test reloads to change weights and to remove targets. It also tries a reload that Weir refuses. */
+    /** Covers three kinds of reload: a weight change, a target removal, and a reload that Weir refuses. */
     @Test
     @Order(1)
     void a_download_continues_while_the_configuration_is_reloaded() throws Exception {

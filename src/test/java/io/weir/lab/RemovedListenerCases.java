@@ -53,11 +53,11 @@ abstract class RemovedListenerCases {
     }
 
     /**
-     * The connection arrives on the interface "front", which has two listeners. A restart moves the connection's
-     * listener to another interface. A reload then removes the second listener.
+     * The interface "front" loses both of its listeners while a connection is open. First a restart moves the
+     * connection's listener to "back1". Then a reload removes the other listener.
      */
     @Test
-    void a_connection_survives_the_removal_of_all_listeners_from_its_ingress_interface() throws Exception {
+    void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

@@ -39,8 +39,8 @@ class ResetBothEndsTest {
             """;
 
     /**
-     * Extends {@link #PROXIES} with three more proxies. Every proxy has an idle timeout of 2 s. Every proxy except the
-     * one named "kept" resets idle connections.
+     * {@link #PROXIES} and three more proxies. All of them reset connections that are idle for 2 s, except for the
+     * proxy "kept", which has the same timeout but sends no RST.
      */
     private static final String RESETTING_IDLE =
             (PROXIES + """
@@ -91,8 +91,8 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // Weir must not reset these two connections. Open them before the others, so that a wrong idle reset has time
-        // to happen during the test.
+        // These two connections must survive: "kept" uses a proxy without idle resets, and "active" keeps sending. Open
+        // them first, so that any wrong reset happens before the test ends.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();
@@ -121,8 +121,8 @@ class ResetBothEndsTest {
     }
 
     /**
-     * To reset an idle connection, the node probes the client and the server, and sends the RSTs when either answers.
-     * The parameter {@code answering} selects which end answers. The test drops the other end's packets.
+     * Before Weir resets an idle connection, it sends a probe to both ends. An answer from either end triggers both
+     * RSTs. The test lets only one end ({@code answering}) reply, and drops the other end's packets.
      */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})

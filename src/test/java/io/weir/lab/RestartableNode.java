@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node that several tests reload, kill and start again. It resolves host names through a DNS server on 127.0.0.1.
- * Every configuration passed to it must include the text from {@link #settings}, because a reload cannot change those
- * settings.
+ * A node that several tests reload, kill and restart. It uses a DNS server on 127.0.0.1.
+ *
+ * <p>Include {@link #settings} in every configuration for this node. Those settings must stay the same across reloads.
  */
 final class RestartableNode {
 

@@ -94,7 +94,7 @@ class RunningNodeTest {
     }
 
     @Test
-    void the_check_command_previews_a_change_and_the_reload_command_reports_the_result() throws IOException {
+    void a_configuration_change_can_be_previewed_and_then_reloaded() throws IOException {
         Path next = site.lab().write("weir.edn.new", config("").replace(":port 8080", ":port 9090"));
         String added = "proxies[web].default-target[10.80.1.2:9090]: none -> ";
         assertThat(weir.ask("check", "--diff", "-c", next.toString())).anyMatch(line -> line.contains(added));

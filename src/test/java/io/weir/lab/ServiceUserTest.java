@@ -36,7 +36,7 @@ class ServiceUserTest {
             "--bounding-set=" + CAPABILITIES);
 
     @Test
-    void a_service_user_can_restart_weir_and_root_can_detach_its_data_path() throws Exception {
+    void weir_runs_and_restarts_as_a_non_root_user() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Path run = site.lab().file("run");

@@ -48,12 +48,12 @@ class SetupLabTest {
     }
 
     /**
-     * Here, {@code --peer} names the peer's address on eth0, but the peer has the NAT source address on eth1. Setup
-     * must still detect the duplicate address.
+     * The duplicate address is on the peer's eth1. Setup must detect it, even though {@code --peer} gives only the
+     * address of the peer's eth0.
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
-    void setup_from_an_haproxy_file_fails_if_the_peer_already_has_the_source_address(String source) {
+    void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {
         Program.End end = setup(from, source);
         assertThat(end.status()).isEqualTo(2);
         assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
@@ -61,7 +61,7 @@ class SetupLabTest {
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
-    void haproxy_setup_tolerates_an_address_conflict_with_a_warning_if_the_peer_runs_weir() throws IOException {
+    void migrating_from_haproxy_only_warns_of_an_address_conflict_if_the_peer_already_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
             Program.End end = setup(from, "10.0.0.252");
             assertThat(end.status()).isZero();
@@ -80,7 +80,7 @@ class SetupLabTest {
     }
 
     @Test
-    void a_source_address_conflict_is_only_a_warning_in_a_fresh_setup() {
+    void a_fresh_setup_warns_if_the_source_address_is_already_in_use() {
         String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
         assertThat(setup(plain, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));

@@ -35,12 +35,12 @@ abstract class SharedHostCases {
     abstract void switchTo(XdpMode mode);
 
     /**
-     * Also checks that an unrelated XDP program on the client-side veth is left alone. There is no conflict, because
-     * Weir uses TC on veths by default.
+     * The client-side veth already has a third-party XDP program, which must stay attached. Weir does not need that XDP
+     * hook, because it uses TC on veths by default.
      */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
-        // Run the two nodes in a second test network, to check that they do not affect other network namespaces.
+        // Start two new nodes in a separate test network. The node that already runs in "site" must keep working.
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
             Host balancer = elsewhere.balancer();
             Host other = elsewhere.lab().host("other");

@@ -38,7 +38,7 @@ final class Site implements AutoCloseable {
     enum Frames {
         /** The veth default: segments can be up to 64 KB long, and their checksums are incomplete. */
         OFFLOADED,
-        /** Offloads are disabled, so frames are complete, as on a physical link. */
+        /** Offloads are disabled. As on a physical link, frames fit the MTU and have valid checksums. */
         WHOLE
     }
 
@@ -193,8 +193,7 @@ final class Site implements AutoCloseable {
     }
 
     /**
-     * Changes the attach mode of a running node. Afterwards, offloads are enabled on the veth interfaces, unless the
-     * new mode is native XDP.
+     * Changes the attach mode of a running node. Turns veth offloads off for native XDP, and on for all other modes.
      *
      * @param reconfigure the action that switches the node to the new mode
      */

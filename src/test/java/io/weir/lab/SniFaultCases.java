@@ -103,8 +103,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * The test makes the target decline SACK by forcing SYN cookies. With SYN cookies, Linux accepts SACK only if the
-     * SYN has the timestamp option.
+     * Forcing SYN cookies makes the target decline SACK. With SYN cookies, Linux needs TCP timestamps to support SACK,
+     * and Weir's SYN has no timestamp.
      */
     @Test
     @Order(2)

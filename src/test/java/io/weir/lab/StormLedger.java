@@ -31,14 +31,14 @@ final class StormLedger {
     }
 
     /**
-     * Returns a bit mask of the servers that have been valid targets for the port at some time since {@code then}.
+     * Returns a bit mask of the port's servers. It combines all configurations from a given one up to the latest.
      *
-     * @param then the index of a configuration change, as returned by {@link #now}
+     * @param then the index of the given configuration, as returned by {@link #now}
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // The test records each change before Weir applies it. So include the previous configuration, which may still
-        // have been active.
+        // Start one change earlier, because Weir may not have applied change number "then" yet when the test recorded
+        // it.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

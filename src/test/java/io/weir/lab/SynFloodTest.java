@@ -54,8 +54,8 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
-            // Change the target weights, so that the test can detect a connection that the flood evicts from the flow
-            // table. Such a connection would be balanced again, and would reach another target.
+            // The flood must not evict the idle connections from the flow table. Change the weights to make an eviction
+            // visible: an evicted connection would now be likely to move to another target.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
                     .isZero();
 

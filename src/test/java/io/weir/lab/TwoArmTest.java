@@ -44,7 +44,7 @@ class TwoArmTest {
     @Order(1)
     class PortReuse {
         @Test
-        void no_syn_is_retransmitted_when_each_source_port_is_used_three_times() throws Exception {
+        void reusing_source_ports_causes_no_syn_retransmissions() throws Exception {
             PortChurn.run(site, weir, 3 * 16_384, "1024 49151");
         }
     }
@@ -79,7 +79,6 @@ class TwoArmTest {
     @Nested
     @Order(5)
     class Flood {
-        /** Covers the NAT and full NAT modes. */
         @Test
         void old_and_new_connections_work_during_a_syn_flood() throws Exception {
             site.cables().forEach(Link::withoutOffloads);

@@ -18,7 +18,7 @@ class WithoutNftTest {
     private static final List<String> WITHOUT_NFT =
             List.of("setpriv", "--bounding-set=-sys_admin,-bpf", "--inh-caps=-all", "env", "PATH=/usr/bin");
 
-    /** Also checks that there is no warning if the firewall's forward chain has the policy "drop". */
+    /** The warning must disappear when the firewall's forward chain gets the policy "drop". */
     @Test
     void the_check_command_warns_if_clients_can_reach_a_backend_directly() {
         try (Lab lab = new Lab()) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LibbpfLibraryTest {
 
     @Test
-    void a_missing_bundled_libbpf_is_an_error_with_no_fallback(@TempDir Path directory) {
+    void loading_libbpf_fails_if_the_bundled_library_is_missing(@TempDir Path directory) {
         String missing = directory.resolve("libbpf.so.1").toString();
         assertThatThrownBy(() -> LibbpfLibrary.load(missing))
                 .isInstanceOf(KernelException.class)

@@ -27,7 +27,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void a_native_function_can_read_java_strings_and_can_read_and_write_heap_segments() {
+    void java_strings_and_heap_segments_can_be_passed_to_a_native_function() {
         MemorySegment text = NativeFunction.struct(7);
         NativeFunction.libc("strcpy", ADDRESS, ADDRESS, ADDRESS).run(text, "123456");
         assertThat(text.getString(0)).isEqualTo("123456");

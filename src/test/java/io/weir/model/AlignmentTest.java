@@ -44,7 +44,7 @@ class AlignmentTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void list_alignment_finds_the_same_indices_as_a_linear_search(long seed) {
+    void alignment_finds_the_old_index_of_each_element_in_a_shuffled_list(long seed) {
         Random random = new Random(seed);
         List<Object> all =
                 new ArrayList<>(Stream.generate(Object::new).limit(20).toList());

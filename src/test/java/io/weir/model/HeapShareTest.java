@@ -21,7 +21,7 @@ class HeapShareTest {
     }
 
     @Test
-    void a_request_larger_than_the_heap_budget_runs_only_when_no_other_request_does() {
+    void a_request_larger_than_the_heap_budget_runs_alone() {
         HeapShare.Lease small = share.take(1, Duration.ZERO).orElseThrow();
         assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
         small.close();

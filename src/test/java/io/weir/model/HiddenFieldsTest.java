@@ -99,7 +99,7 @@ class HiddenFieldsTest {
      * constructor can lose those fields.
      */
     @Test
-    void only_approved_classes_may_call_record_constructors_that_can_lose_hidden_fields() {
+    void only_approved_classes_construct_records_that_have_hidden_fields() {
         assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
@@ -120,7 +120,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void forbidden_constructor_calls_are_detected_even_as_method_references() {
+    void the_scan_for_forbidden_constructors_finds_both_calls_and_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -194,8 +194,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Copies a record by calling a method such as {@code withPort(int)}. The test does not know which getter belongs to
-     * the method, so it tries them all. For {@code withPort(int)}, it makes one copy for each int getter.
+     * Makes copies such as {@code record.withPort(record.port())}. The test does not know the matching getter, so it
+     * makes one copy for each getter of the right type.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -19,7 +19,7 @@ class ProxyTest {
     private final Proxy retrying = plain.with(RETRIES, 2);
 
     @Test
-    void equals_compares_options_and_treats_an_unset_option_as_its_default() {
+    void proxies_are_equal_only_if_their_effective_options_are_equal() {
         assertThat(plain.option(RETRIES)).isZero();
         assertThat(retrying).isNotEqualTo(plain).isNotEqualTo(plain.with(RETRIES, 3));
         assertThat(retrying).isEqualTo(plain.with(RETRIES, 2)).asString().contains("retries=2");

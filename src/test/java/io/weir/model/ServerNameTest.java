@@ -77,7 +77,7 @@ class ServerNameTest {
     }
 
     @Test
-    void server_name_length_limits_apply_after_punycode_encoding_and_include_the_wildcard_prefix() {
+    void the_length_limits_apply_to_the_normalised_form_of_a_server_name() {
         String longest = ("a".repeat(63) + ".").repeat(3) + "a".repeat(61);
         assertThat(SniRoute.normalised(longest + ".")).isEqualTo(longest);
         assertThatThrownBy(() -> SniRoute.normalised("*." + longest.substring(1)))

@@ -55,7 +55,7 @@ class AdoptionTest extends SurroundedTest {
     /** Also checks that a newer flow from the same client port can be migrated five seconds later. */
     @ParameterizedTest
     @EnumSource(Family.class)
-    void migration_does_not_revive_a_flow_that_has_just_ended(Family family) {
+    void an_upgrade_does_not_copy_a_flow_that_has_just_ended_in_the_new_table(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -130,7 +130,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void targets_can_still_answer_datagrams_that_they_received_before_an_upgrade(Family family) {
+    void replies_of_per_datagram_flows_are_still_forwarded_after_an_upgrade(Family family) {
         run(family, story -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {

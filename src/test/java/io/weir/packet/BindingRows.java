@@ -306,8 +306,8 @@ final class BindingRows {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // "shifted" is the stream that the target should receive: the PROXY header, then the client's bytes. To make
-        // room for the header, the data path lowers the initial sequence number.
+        // "shifted" models the client as the target sees it. Its stream starts with the PROXY header, and its initial
+        // sequence number is lower by the header's length.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

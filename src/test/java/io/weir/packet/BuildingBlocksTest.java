@@ -93,7 +93,7 @@ class BuildingBlocksTest {
     }
 
     @Test
-    void a_late_update_for_an_ended_flow_does_not_change_a_new_flow_in_the_same_table_slot() {
+    void a_late_flow_update_is_ignored_if_another_flow_has_reused_the_table_slot() {
         for (int event = 0; event < 3; event++) {
             assertThat(change(1, event)).isEqualTo(CHANGED);
             assertThat(change(2, event)).isEqualTo(UNCHANGED);

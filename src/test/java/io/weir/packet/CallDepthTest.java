@@ -81,8 +81,8 @@ class CallDepthTest {
     }
 
     /**
-     * Estimates the stack use of a BPF program that calls static functions, a global function and a callback. The
-     * estimate must include the FILL buffers, although they are written only through a pointer.
+     * The sample program calls static functions, a global function and a callback. FILL declares a stack buffer that
+     * only a BPF helper writes. The estimate must count that buffer too.
      */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {

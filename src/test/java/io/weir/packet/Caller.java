@@ -241,8 +241,7 @@ final class Caller {
     }
 
     /**
-     * Expects the packet in {@code step} to trigger the sending of the buffered client data. The packet itself is
-     * dropped.
+     * Expects the data path to drop the packet in {@code step}, and to send the buffered client data to the target.
      *
      * @param segments the segments that the target must receive
      */
@@ -311,10 +310,9 @@ final class Caller {
     }
 
     /**
-     * Advances the clock, and checks that the connection's timer fires after {@code seconds} and no sooner. The timer
-     * injects an empty client segment to wake up the data path.
-     *
-     * @return the result of running the data path on that segment
+     * Advances the clock, and asserts that the connection's timer fires after {@code seconds}, but not earlier. The
+     * timer generates an empty TCP segment that appears to come from the client. This method passes that segment to the
+     * data path, and returns the result.
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

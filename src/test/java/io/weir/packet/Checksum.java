@@ -40,7 +40,7 @@ public final class Checksum {
         return ~sum & 0xffff;
     }
 
-    /** Whether the checksum is valid. The added bytes must include the checksum field. */
+    /** Whether the checksum is valid. Call this after summing all the data, including its checksum field. */
     public boolean isRight() {
         return sum == 0xffff;
     }

@@ -42,7 +42,7 @@ record ClientSocket(Story story, Mode mode) {
         };
     }
 
-    /** Sends as many datagrams as there are {@code targets}, and expects the nth datagram to reach the nth target. */
+    /** Sends a series of datagrams, and expects them to reach the given targets in this order. */
     void reaches(Role... targets) {
         for (Role target : targets) {
             story.client(datagram())

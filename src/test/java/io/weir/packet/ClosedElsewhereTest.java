@@ -39,8 +39,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests connections that are closed or deleted while another node owns them. Also tests the TCP probes with which a
- * node detects a close that its peer did not report.
+ * Tests how a node learns that a connection was closed or deleted on a peer. Either the peer reports it, or the node
+ * finds out by sending TCP probes.
  */
 @KernelTest
 class ClosedElsewhereTest extends SurroundedTest {
@@ -115,9 +115,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_node_takes_over_and_probes_a_flow_if_the_client_closes_before_the_replica_arrives(Family family) {
-        // The client's FIN or RST reaches this node before the peer has replicated the flow. The node must take over
-        // the flow as soon as the replica arrives.
+    void a_replicated_flow_is_taken_over_and_probed_if_its_client_has_already_closed(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -207,7 +205,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_peer_can_still_report_a_fin_after_this_node_takes_over_a_dsr_flow() {
+    void a_fin_reported_by_a_peer_is_recorded_even_after_this_node_has_taken_over_the_dsr_flow() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 

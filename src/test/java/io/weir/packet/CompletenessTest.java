@@ -100,7 +100,7 @@ class CompletenessTest {
     }
 
     @Test
-    void no_test_case_expects_a_reason_code_that_is_declared_impossible() {
+    void test_cases_expect_only_reason_codes_that_can_occur_with_their_hook_and_address_family() {
         List<String> wrong = new ArrayList<>();
         for (Row row : Rows.all()) {
             for (Reason reason : row.reasons()) {
@@ -130,9 +130,7 @@ class CompletenessTest {
         return hook != Hook.EGRESS || !NOT_AT_EGRESS.containsKey(reason);
     }
 
-    /**
-     * Whether any test case covers this reason code. Reason.NONE is covered by test cases with an empty set of reasons.
-     */
+    /** Whether any test case expects this reason code. A test case that lists no reason expects Reason.NONE. */
     private static boolean hasRow(Reason reason, Family family, Hook hook) {
         return Rows.all().stream()
                 .filter(row -> row.families().contains(family) && row.hooks().contains(hook))

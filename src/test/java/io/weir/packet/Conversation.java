@@ -117,8 +117,8 @@ final class Conversation {
     }
 
     /**
-     * Advances the clock and runs the timer for SNI routing. All connections share that timer, so no other connection
-     * may have a timeout pending.
+     * Advances the clock and runs the SNI routing timer. The timer handles all connections, so call this only while no
+     * other connection is waiting for a timeout.
      */
     void later(double seconds) {
         settle(Leg.FED);
@@ -135,7 +135,10 @@ final class Conversation {
         settle(Leg.values());
     }
 
-    /** Delivers the packets that are in flight on the given legs of the path, until those legs are empty. */
+    /**
+     * Delivers packets only on the given parts of the path, such as {@link Leg#TO_TARGET}. Continues until no packet is
+     * in flight there.
+     */
     void settle(Leg... legs) {
         for (List<Flight> next = take(legs); !next.isEmpty(); next = take(legs)) {
             next.forEach(this::deliver);

@@ -102,11 +102,10 @@ final class CrossFamilyFeatureRows {
     }
 
     /**
-     * Opens a connection. Checks that the first segment sent to the target after the handshake starts with the PROXY
-     * header.
+     * Opens a connection, and checks that the target receives the PROXY header first.
      *
      * @param data the payload of the client's first segment
-     * @param combined the payload expected after the PROXY header: {@code data} if it fits, and otherwise nothing
+     * @param combined the client data expected in the same segment as the header; empty if the data does not fit
      */
     private static void opens(Headed headed, Flag version, byte[] data, byte[] combined) {
         Crossing connection = begins(headed, version);

@@ -226,8 +226,8 @@ final class CrossFamilyIcmpRows {
     }
 
     /**
-     * Returns the ICMP error that the sender of {@code original} must receive. The IP header fields are set as for a
-     * newly generated error, and are not copied from the incoming error.
+     * Builds the translated ICMP error that the sender of {@code original} should receive. Weir gives the error a new
+     * IP header instead of copying the old header's fields.
      */
     private static Packet translated(End end, Header header, Packet original, int quoted) {
         Family family = end.peer().family();

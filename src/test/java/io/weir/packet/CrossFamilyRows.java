@@ -168,8 +168,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, swaps the last two 32-bit words, so that both addresses have the same hash
-     * in a flow record.
+     * Returns a different address. For IPv6, the result has the same hash as the input, because the hash in a flow
+     * record is the XOR of the address's four words.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The real BPF programs with their own maps. They are not attached to an interface: tests pass packets to them. Use
- * this class only on a thread in the test's network namespace ({@link Surroundings}).
+ * Loads the real BPF programs, with private maps, and runs test packets through them. Nothing is attached to an
+ * interface. The calling thread must be in the test's network namespace ({@link Surroundings}).
  */
 public final class DataPath implements AutoCloseable {
 
@@ -82,7 +82,7 @@ public final class DataPath implements AutoCloseable {
         poisoned = poisons;
     }
 
-    /** Runs packets without overwriting the scratch memory between them. */
+    /** Runs the callback without filling the BPF scratch memory with junk before each packet. */
     void withoutPoison(Runnable packets) {
         boolean wasPoisoned = poisoned;
         poisoned = false;
@@ -207,8 +207,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Passes a frame to a BPF program as if it arrived on {@code side}. For the egress hook, the frame is treated as
-     * leaving through the client-facing interface.
+     * Runs a hook's BPF program on a frame that arrives on the interface {@code side}. At the egress hook, the outgoing
+     * interface is always the client-facing one.
      */
     public Outcome run(Hook hook, Side side, byte[] frame) {
         return run(hook, side, frame, 0);
@@ -260,8 +260,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Enables the queue in which IP fragments wait if they arrive out of order. The queue needs an interface. Any
-     * interface will do, because these tests transmit nothing.
+     * Enables the queue for out-of-order IP fragments. Its interface is arbitrary, because these tests transmit
+     * nothing.
      */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {
@@ -277,7 +277,7 @@ public final class DataPath implements AutoCloseable {
         return runner.run(hook, side, frame, segment);
     }
 
-    /** Returns the frames that were injected at the clients' interface since the last call. */
+    /** Returns the frames that the data path has injected into the client-side interface since the last call. */
     List<byte[]> injected() {
         return surroundings.tap().take();
     }

@@ -43,8 +43,8 @@ public final class DataPathTables implements AutoCloseable {
             """);
 
     /**
-     * Always read at least this many buckets of the flow table. The data path may use the first 16 buckets even if a
-     * test configures fewer.
+     * The minimum number of flow table buckets to read. Even if a test configures a smaller table, the data path may
+     * store flows in any of the first 16 buckets.
      */
     private static final int NEIGHBOURS = 16;
 

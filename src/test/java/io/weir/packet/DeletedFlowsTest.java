@@ -93,7 +93,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void after_a_full_nat_flow_is_deleted_a_segment_from_the_target_resets_both_ends(Family family) {
+    void a_deleted_full_nat_flow_is_reset_at_both_ends_when_the_target_sends_a_packet(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated connection = Translated.usual(story).connects();
@@ -106,7 +106,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_that_reuses_its_nat_port(Family family) {
+    void a_late_rst_does_not_break_a_new_connection_on_the_same_nat_port(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();
@@ -174,7 +174,7 @@ class DeletedFlowsTest extends SurroundedTest {
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // run another expiry scan, which must keep the record that marks the flow as deleted
+            passAll(story); // another expiry scan must not remove the deleted flow's record
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);
@@ -193,7 +193,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deleting_a_connection_resets_it_even_if_earlier_connections_used_the_same_client_port(Family family) {
+    void a_deleted_connection_is_reset_even_on_a_reused_client_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);

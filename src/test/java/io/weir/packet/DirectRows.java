@@ -22,8 +22,8 @@ import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /**
- * Test cases for port collisions: a client connects from a port that already has a connection to the same target. That
- * older connection either goes through Weir or bypasses it.
+ * Test cases in which a client reuses a source port while the target still has an old connection from that port. The
+ * old connection may have gone through Weir, or directly to the target.
  */
 final class DirectRows {
 

@@ -6,9 +6,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Parses a frame and checks all its checksums: IP, TCP, UDP, ICMP, and those of a complete packet quoted in an ICMP
- * error. This parser shares only the checksum arithmetic with {@link Packet}, which writes frames, so a bug in one
- * class is not hidden by the same bug in the other.
+ * Parses a frame and verifies its IP, TCP, UDP and ICMP checksums. If an ICMP error quotes a complete packet, that
+ * packet is verified too.
+ *
+ * <p>Apart from the checksum arithmetic, this parser shares no code with the frame builder {@link Packet}. A bug in
+ * shared code could go unnoticed.
  */
 public final class Dissector {
 

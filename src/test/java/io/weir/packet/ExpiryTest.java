@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // ending(TARGET) refers to the first flow, which timed out above. Each step checks all counter changes
-            // since the previous step.
+            // The first flow has just timed out. The next assertion sees that change in the counters too, so it needs
+            // ending(TARGET).
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // Check that the flow still looks old. If its age had wrapped around to under a second, this RST would be
-            // counted as a target failure.
+            // An RST counts as a target failure only in a connection's first second. This connection is old, so its RST
+            // must not be counted.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -332,7 +332,7 @@ class ExpiryTest extends SurroundedTest {
         run(family, story -> {
             Packet syn = story.syn(CLIENT, VIP);
             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-            story.asks(story.udp(OTHER_CLIENT, VIP)); // UDP has no handshake, so it must not count as a failure
+            story.asks(story.udp(OTHER_CLIENT, VIP)); // an unanswered datagram must not count as a failure
             story.later(Setup.UDP_SECONDS + 1);
             Packet young = story.syn(OTHER_CLIENT, VIP);
             story.client(young).counting(Count.SYNS).sent(story.forwarded(young));
@@ -348,7 +348,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_handshake_timeout_is_counted_if_the_syn_ack_arrived_on_the_wrong_interface(Family family) {
+    void a_syn_ack_on_the_wrong_interface_does_not_count_as_a_handshake_timeout(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);

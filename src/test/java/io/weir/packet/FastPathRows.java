@@ -181,8 +181,8 @@ final class FastPathRows {
     }
 
     /**
-     * Whether any of the packets takes the slow path. This method watches the field "rewrite" of the per-CPU scratch
-     * memory, which only the slow path writes.
+     * Whether any of the packets takes the slow path. Only the slow path writes {@code scratch->rewrite}, so this
+     * method checks whether that field changes.
      */
     private static boolean usesSlowPath(Story story, Runnable packets) {
         shareNextHops(story.path().objects().map(MapShape.TARGET_COUNTERS));

@@ -233,7 +233,7 @@ class FlowRaceTest extends SurroundedTest {
         return setup;
     }
 
-    /** The packets of the connection from one client port. */
+    /** Builds the packets of one TCP connection. Each packet is paired with the frame that Weir should forward. */
     private static List<Passage> connection(Family family, Role client, int port) {
         Role target = TARGETS.get(client);
         List<Passage> passages = new ArrayList<>();

@@ -259,8 +259,8 @@ final class ForwardRows {
     /**
      * Returns a test case for packets that the data path must pass to the kernel's stack.
      *
-     * <p>The data path applies NAT to a request, but passes a reply on unchanged. NAT would set the reply's source to
-     * the VIP, and the kernel drops incoming packets that have a local source address.
+     * <p>The client's packet must reach the kernel with NAT applied. The reply must reach it unchanged, because the
+     * kernel would drop an incoming packet whose source is the VIP, a local address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

@@ -241,9 +241,10 @@ final class FragmentationRows {
     }
 
     /**
-     * Sends {@code packet}, and expects it to arrive as translated fragments.
+     * Sends {@code packet}, and expects Weir to translate and fragment it.
      *
-     * @param datagram the same packet, but with the UDP checksum filled in if Weir must add one
+     * @param datagram the packet from which the expected fragments are built. It equals {@code packet}, unless Weir
+     *     must add a UDP checksum
      */
     private static void isSplit(End end, Packet packet, Packet datagram) {
         List<Packet> pieces = datagram.pieces(IPV6_PIECE);

@@ -29,8 +29,8 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports, each with one flow. The test's flow table has a single bucket, which must fit this
-     * many IPv6 flows plus one duplicate.
+     * The number of flows, each with its own client port. It is small because the test's flow table has only one
+     * bucket. The bucket needs room for PORTS + 1 IPv6 flows, because the race can create a duplicate.
      */
     private static final int PORTS = 7;
 

@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
 final class HandshakeRows {
 
     /**
-     * The maximum distance from the target's initial sequence number to the client's ACK number. An ACK beyond it does
-     * not complete the handshake.
+     * To complete a handshake, the client's ACK number must be within this many bytes after the target's initial
+     * sequence number.
      */
     private static final int WINDOW = 65536;
 

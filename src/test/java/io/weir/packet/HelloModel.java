@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path is allowed to connect to a target now. If the client's data matches no SNI route, this is
-     * allowed from the first byte on. Otherwise the data path must wait until {@link #mustCall} is true.
+     * Whether the data path may connect to a target now. It normally has to wait until {@link #mustCall} is true. But
+     * if the client's data will match no SNI route, it may connect as soon as the first byte has arrived.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

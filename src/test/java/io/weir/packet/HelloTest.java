@@ -41,7 +41,7 @@ class HelloTest extends HelloFloodCases {
     }
 
     @Test
-    void a_proxy_header_can_be_split_at_any_byte_and_its_two_parts_can_arrive_in_either_order() {
+    void a_split_proxy_header_is_reassembled_even_if_its_parts_arrive_out_of_order() {
         times(1, random -> {
             for (byte[] header : List.of(ProxyHeader.v1(), ProxyHeader.v2(20))) {
                 byte[] stream = ClientHello.join(header, ClientHello.of(Tenants.NAME));

@@ -89,7 +89,10 @@ final class Hellos {
         return new Effects(counted(), fed());
     }
 
-    /** Returns the frames that SNI routing has generated on behalf of clients since the last call. */
+    /**
+     * Returns the frames captured since the last call. SNI routing injects these frames as if the client had sent them,
+     * for example to replay a buffered ClientHello.
+     */
     List<byte[]> fed() {
         return tap.take();
     }
@@ -129,8 +132,8 @@ final class Hellos {
     }
 
     /**
-     * Moves the clock to the middle of a SYN cookie period, which is the unit of time that cookies encode. The data
-     * path derives the period from jiffies and the HZ setting. Tests cannot set jiffies, so this method changes HZ.
+     * Simulates a time in the middle of the given SYN cookie period. The data path computes the period as jiffies / (HZ
+     * * COOKIE_SECONDS). Tests cannot set jiffies, so this method changes the HZ setting instead.
      */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
@@ -153,11 +156,11 @@ final class Hellos {
         });
     }
 
-    /** Backdates the timestamp "sack_seen" by this many days. It records when a target last declined SACK. */
+    /** Simulates that this many more days have passed since a target last declined SACK. */
     void ageSackByDays(double days) {
         Field seen = HelloAbi.TargetOptions.SACK_SEEN;
-        // Tests use a million jiffies per second, so the number of jiffies in a day does not fit into 32 bits. Keep
-        // only the low 32 bits, as the data path does.
+        // At the tests' rate of a million jiffies per second, one day overflows 32 bits. Truncate the value as the data
+        // path does.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {

@@ -59,8 +59,8 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            // The last-seen time changes at most once a second, so this packet does not update it. The connection must
-            // still stay open for a full timeout after the packet.
+            // Weir updates a flow's timestamp at most once a second, so it does not record this packet. Even so, Weir
+            // must wait a full timeout after this packet before it resets the connection.
             story.asks(story.tcp(CLIENT, VIP, ACK));
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
@@ -194,7 +194,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_active_connection_survives_even_if_a_peer_resets_it_as_idle() {
+    void an_idle_timeout_on_a_peer_does_not_end_a_connection_that_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, DUE);
@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void deleting_a_connection_on_a_peer_resets_it_even_if_it_is_active_on_this_node() {
+    void an_active_connection_is_reset_when_a_peer_deletes_it() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

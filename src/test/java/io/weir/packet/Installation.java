@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** The data path uses a group's target list only if its Maglev table has at least this many slots. */
+    /** The minimum size of a Maglev table in tests. With fewer slots, the data path ignores the group's target list. */
     private static final int LISTED = 64;
 
     /**
@@ -159,7 +159,10 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Makes each interface accept the MACs of all interfaces, because some tests send on the wrong interface. */
+    /**
+     * Makes every interface accept frames for any of this host's MACs. Some tests deliver a frame to one interface, but
+     * address it to another.
+     */
     private void localMacs(Arena arena) {
         for (Side side : Side.values()) {
             addLocalMac(side.mac(), 0, arena);
@@ -229,8 +232,9 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // The data path ignores the target list of a small Maglev table, so enlarge the table. [A, B] becomes
-                // [A, A, ..., B, B, ...], which keeps every flow's target the same.
+                // Repeat each slot until the Maglev table has at least LISTED slots: [A, B] becomes [A, A, ..., B, B,
+                // ...]. Every flow still gets the same target. With a small table, the data path would not use the
+                // "members" map.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);
@@ -338,8 +342,8 @@ final class Installation implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // If the listener has a port range, its targets may use the same ports. So set the PORT_TARGET_* bit
-                // too, which is the PORT_LISTENER_* bit shifted left by 2.
+                // The targets of a port range may use the listener's ports, so mark these as target ports too. Shifting
+                // by 2 turns PORT_LISTENER_* into PORT_TARGET_*.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);
@@ -363,8 +367,8 @@ final class Installation implements AutoCloseable {
     }
 
     /**
-     * Adds a map entry that will be deleted when the next configuration is written. Remembers the key, because scanning
-     * a large BPF hash map for keys is slow.
+     * Adds a map entry, and schedules its deletion for the next configuration change. This avoids a slow scan of the
+     * BPF hash map for old entries.
      */
     private void putUntilNextWrite(BpfMap map, MemorySegment key, MemorySegment value) {
         map.update(key, value);

@@ -72,10 +72,10 @@ final class LateReplicaRows {
     }
 
     /**
-     * Returns two test cases for a packet of an unknown connection. A standalone node resets the connection. A node
-     * with a peer waits for a replica.
+     * Returns two test cases in which a packet of an unknown connection arrives. A standalone node answers with an RST.
+     * A node with a peer just drops the packet, because the peer may still replicate the connection.
      *
-     * @param configure sets up a listener that cannot adopt connections mid-stream
+     * @param configure sets up a listener that cannot accept a connection without its SYN
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
@@ -128,11 +128,11 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and overwrites every entry of the map "failure_marks". This map tracks the connections that
+     * Enables replication, and fills the map "failure_marks" with dummy entries. This map tracks the connections that
      * are waiting for a peer's replica.
      *
-     * @param ageSeconds the age of the entries, which expire after 1 s. Pass 0 to make all entries occupied, or 2 or
-     *     more to make them all free
+     * @param ageSeconds the age of the dummy entries. Entries expire after 1 s, so 0 simulates a full map, and 2
+     *     simulates an empty map
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

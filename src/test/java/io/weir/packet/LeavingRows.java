@@ -178,11 +178,11 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET answered with data instead of a SYN-ACK. So the client is probably already
-                            // connected to TARGET from this port, bypassing the VIP.
+                            // TARGET sent data instead of a SYN-ACK, so the client probably has a direct connection to
+                            // it from the same port. Weir should send the retransmitted SYN to another target.
                             //
-                            // Weir now prefers another target for the SYN. While there is none, Weir tries TARGET
-                            // again, because the old connection may have ended.
+                            // At first there is no other target. Weir then retries TARGET, in case the direct
+                            // connection has ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -24,13 +24,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The forwarding modes that a test applies to all listeners. They overwrite the values that {@link Installation} wrote
- * to the BPF maps.
+ * The forwarding settings for all listeners of a test, such as full NAT. They override the settings that {@link
+ * Installation} wrote to the BPF maps.
  *
  * @param flags the bits of {@code enum service_flag}
- * @param sources the hosts whose addresses are used as NAT source addresses
+ * @param sources the NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips zero or one VIP, to use as the NAT source address when translating between IPv4 and IPv6
+ * @param vips the VIP, if any, that is the NAT source address for translation between IPv4 and IPv6
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 
@@ -88,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // Disable the VIP filter, which skips packets that are not addressed to a VIP. It could wrongly skip
-            // replies to a NAT source address.
+            // Disable the VIP filter. It could make the data path ignore replies, because a NAT source address need not
+            // be a VIP.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

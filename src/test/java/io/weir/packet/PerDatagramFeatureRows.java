@@ -61,8 +61,8 @@ final class PerDatagramFeatureRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // Send one datagram to activate the fast path for the :per-datagram listener. Use another
-                            // client port, so that the existing flow is not affected.
+                            // Warm up the fast path with one datagram. Send it from another client port, so that the
+                            // existing flow is not affected.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -186,8 +186,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // Pause for 0.2 s, so that the datagrams alternate between the fast path and the slow path. The
-                        // slow path runs whenever the flow record has not been refreshed for 0.25 s.
+                        // A datagram takes the slow path if the flow's timestamp is 0.25 s old. Sending one every 0.2 s
+                        // therefore exercises both the fast path and the slow path.
                         story.later(0.2);
                     }
                 }),

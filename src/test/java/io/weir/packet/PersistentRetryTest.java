@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests where SYNs are retried when session persistence has pinned the client to an unresponsive target. */
+/** Tests SYN retries for a client that session persistence has pinned to an unresponsive target. */
 @KernelTest
 class PersistentRetryTest extends SurroundedTest {
 
@@ -32,7 +32,7 @@ class PersistentRetryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void a_retried_syn_goes_to_the_new_target_if_the_persistence_entry_has_changed(Role moved) {
+    void a_syn_retry_goes_to_the_target_in_the_current_persistence_entry(Role moved) {
         run(Family.V4, story -> {
             openToSilentTarget(story);
             PoolRows.pool(story, options(), moved);

@@ -78,8 +78,8 @@ final class PoolRows {
                     pool(story, LEAST, TARGET);
                     int idle = Setup.index(TARGET, story.family());
                     for (int position = 0; position < 20; position++) {
-                        // The data path scans targets in index order. Shift the pool's 20 indices, so that "position"
-                        // busy targets come before the idle one.
+                        // The data path scans targets in index order. Choose 20 consecutive indices that put the idle
+                        // target at this position of the scan.
                         int first = idle - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

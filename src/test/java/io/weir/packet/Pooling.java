@@ -132,10 +132,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears the load balancing state in the BPF maps before a test changes the options.
-     *
-     * @param next the new options. With {@link #NONE}, the data path ignores most of this state, so only the maps
-     *     PERSISTENCE and LOADS are cleared
+     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. For {@link
+     * #NONE}, clearing PERSISTENCE and LOADS is enough, because the data path then ignores the other maps.
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));

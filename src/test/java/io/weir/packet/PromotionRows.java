@@ -24,8 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Test cases for the first packet that this node receives on a flow replicated from a peer. The packet must go to the
- * replica's target. New flows go to a different target, so the tests notice if the replica is ignored.
+ * Test cases for taking over a peer's flow. When the flow's first packet arrives here, it must go to the target that
+ * the peer chose. The tests send new flows to a different target, to tell the two outcomes apart.
  */
 final class PromotionRows {
 
@@ -216,7 +216,7 @@ final class PromotionRows {
                             story.handshake();
                             story.later(5);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
-                            // the local flow must win over this replica
+                            // A peer reports the same flow with another target. Weir must keep using TARGET.
                             story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP);
                             story.asks(story.tcp(CLIENT, VIP, ACK));
                         })

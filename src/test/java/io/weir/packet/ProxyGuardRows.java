@@ -26,11 +26,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes, which protect targets that expect the PROXY protocol. A guard probe is an empty SYN-ACK
- * that checks whether a target still has a connection.
+ * Test cases for guard probes, which keep clients from bypassing the PROXY header.
  *
- * <p>If the target may have closed its socket, the data path sends a probe instead of the client's packet. The client's
- * packet could otherwise open a new connection that lacks Weir's PROXY header.
+ * <p>After a target has closed its socket, a client's packet could open a new connection there without Weir's PROXY
+ * header. So if the socket may be closed, the data path does not forward the packet. It sends a guard probe instead: an
+ * empty SYN-ACK that tests whether the connection still exists.
  */
 final class ProxyGuardRows {
 

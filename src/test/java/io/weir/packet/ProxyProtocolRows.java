@@ -89,7 +89,7 @@ final class ProxyProtocolRows {
             return this;
         }
 
-        /** Expects that the client's first bytes are sent with the PROXY header in front. */
+        /** Sends the client's first data, and expects Weir to prepend the PROXY header. */
         Headed sendsHeaderWith(byte[] data) {
             byte[] both = ByteBuffer.allocate(header.length + data.length)
                     .put(header)

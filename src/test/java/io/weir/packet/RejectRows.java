@@ -151,7 +151,7 @@ final class RejectRows {
                 }));
     }
 
-    /** Makes all targets unavailable and enables rejection. */
+    /** Removes all targets from the group, and makes the listeners reject connections that have no target. */
     static void nobody(Story story) {
         story.path().forgetSums(true);
         story.node(setup -> setup.withListeners(

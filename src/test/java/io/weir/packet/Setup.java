@@ -14,21 +14,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The configuration that the node would write into the data path's maps.
+ * A test configuration for the data path's BPF maps.
  *
- * @param slots the lookup table of each target group and address family. Its entries are target numbers from {@link
- *     #index}. A group without targets has no table
+ * @param slots one lookup table per non-empty target group and address family. A table lists targets by
+ *     their {@link #index}
  * @param seed the seed of the hash that chooses a target
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the flow count at which the table is nearly full. New UDP flows then stay half-open, so that
- *     they can be evicted. If TCP flows alone reach this count, a client's RST makes its flow expire early
+ * @param highWatermark the flow count at which the table is nearly full. New UDP flows then stay half-open
+ *     and can be evicted. With this many TCP flows, a flow also expires early after a client's RST
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
- * @param withheld the targets that accept no new connections. The value is true if the target keeps its existing UDP
- *     flows. Removing a target from {@code slots} does not make it withheld
- * @param guards the settings that stop clients from reaching targets directly, without a listener
+ * @param withheld the targets that are marked as closed to new connections, independently of {@code slots}.
+ *     A target maps to true if its existing UDP flows may continue
+ * @param guards the settings that stop clients from bypassing the listeners
  * @param names the SNI routes
  */
 public record Setup(
@@ -47,8 +47,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * The number of jiffies per second, as reported to the data path. The kernel really ticks at least 1,000 times
-     * slower, so timeouts never fire by accident. Tests age their flows explicitly instead.
+     * A fake tick rate, in jiffies per second. It is at least 1,000 times the kernel's real rate, so time almost stands
+     * still for the data path. A flow therefore times out only if a test ages it explicitly.
      */
     public static final int HZ = 1_000_000;
 
@@ -74,8 +74,8 @@ public record Setup(
     public record SniRoute(int proxy, String name, int group, boolean persistent) {}
 
     /**
-     * Returns the default setup: one proxy that forwards to {@code Role.TARGET}. The proxy has listeners on the VIP,
-     * and another listener for any address on the clients' interface.
+     * Returns the default setup: one proxy that forwards to {@code Role.TARGET}. The proxy listens on an IPv4 VIP and
+     * an IPv6 VIP. It also has a wildcard listener on the client-facing interface.
      */
     public static Setup usual() {
         List<Listener> listeners = new ArrayList<>();

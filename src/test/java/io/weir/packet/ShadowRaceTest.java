@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race between packets and user space on flows that a peer has replicated. Packets turn the replicas into local
- * flows, while user space adds, removes and takes over the same replicas.
+ * Tests concurrent changes to flows that were replicated from a peer. Two threads send packets, which turn the replicas
+ * into local flows. Meanwhile, a third thread adds, removes and takes over the same replicas from user space.
  */
 @KernelTest
 class ShadowRaceTest extends SurroundedTest {

@@ -147,7 +147,7 @@ abstract class ShadowTakeoverCases extends ShadowsFixture {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void taking_over_replicas_frees_room_in_a_full_replica_table(Family family) {
+    void a_flow_taken_over_from_a_peer_no_longer_counts_towards_the_replica_limit(Family family) {
         runWithShadows(family, 200, (story, shadows) -> {
             List<FlowRecord> many = many(story, 200);
             FlowRecord last = flow(story, OTHER_CLIENT, VIP, TARGET);

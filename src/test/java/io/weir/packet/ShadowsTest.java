@@ -99,7 +99,7 @@ class ShadowsTest extends ShadowTakeoverCases {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = story.tcp(CLIENT, VIP, ACK);
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
-            // This node took the flow over when the packet arrived. A later handover between peers is ignored.
+            // The packet made this node the flow's owner. No replica is left, so handOver() must do nothing.
             shadows.handOver(OTHER_PEER, PEER, List.of(flow));
             assertThat(shadows.size()).isZero();
         });

@@ -10,10 +10,8 @@ import java.util.stream.Stream;
 public record Slice(int group, Family family) {
 
     /**
-     * Returns the target indices of this group and address family.
-     *
-     * @param taking if true, returns the targets that accept new connections. If false, returns the targets that only
-     *     serve existing UDP flows
+     * Returns the indices of the active targets if {@code taking} is true, and of the draining targets otherwise. A
+     * draining target keeps its UDP flows, but gets no new connections.
      */
     public List<Integer> members(Setup setup, boolean taking) {
         List<Integer> table = setup.slots().getOrDefault(this, List.of());

@@ -254,10 +254,10 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s, which is too little to time out a handshake.
+         * Advances the clock by 0.3 s. No handshake times out in this time.
          *
-         * <p>Does nothing while any connection is CLOSED. The test must stay within one second of that connection's
-         * RST, because a later packet would reopen the connection.
+         * <p>The clock stands still while any connection is CLOSED. Otherwise a packet could arrive a second or more
+         * after the RST, and would reopen that connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -112,8 +112,8 @@ class SourcePortRaceTest extends SurroundedTest {
     }
 
     /**
-     * Tries to complete the handshake. This can fail, because the other CPU may take the NAT source port for its own
-     * connection before the final ACK.
+     * Returns whether the handshake completes. It can fail if a connection on the other CPU takes the same NAT source
+     * port first.
      */
     private static boolean completes(Connection connection) {
         return connection.arrives(connection.synAck())

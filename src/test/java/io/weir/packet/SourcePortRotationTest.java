@@ -44,8 +44,8 @@ class SourcePortRotationTest extends SurroundedTest {
     }
 
     /**
-     * Sends a SYN, answers it with the target's RST, and returns the NAT source port that was used. The RST frees the
-     * port at once. So without port rotation, the next connection could get the same port.
+     * Simulates a connection that the target refuses, and returns its NAT source port. The target's RST frees the port
+     * at once, so only port rotation keeps the next connection from reusing it.
      */
     private static int portOfRefusedConnection(DataPath path, Hook hook, Translated packets) {
         int port = Tcp.in(

@@ -124,8 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // The NAT port search is random, and may miss the last free ports. Let the first
-                                    // three flows idle for 3 s, so that a later flow can evict one and take its port.
+                                    // Age the first three flows, so that later flows can take their NAT ports.
+                                    // Otherwise a later flow could fail, because the random search may miss the last
+                                    // free ports.
                                     story.later(3);
                                 }
                             }

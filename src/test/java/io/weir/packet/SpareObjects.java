@@ -73,7 +73,7 @@ final class SpareObjects {
                         indices.length);
             }
         } else if (entries == 1) {
-            // This is a program array or a map of maps. Its only entry has the key 0, so delete that entry directly.
+            // Clear a program array or a map of maps by deleting its only key, 0.
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));
             }

@@ -249,11 +249,7 @@ public final class Step {
         }
     }
 
-    /**
-     * Returns the source IP address of the input frame.
-     *
-     * @param expected the expected output packet, which has as many VLAN tags as the input frame
-     */
+    /** Returns the source IP address of the input frame. {@code expected} only supplies the number of VLAN tags. */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);
         return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + family.bits() / 8));

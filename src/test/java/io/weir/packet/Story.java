@@ -150,8 +150,8 @@ public final class Story {
     }
 
     /**
-     * Runs the BPF hook under test on a packet from a target. For TC egress, the packet's outgoing interface is the one
-     * that faces the clients.
+     * Injects a packet from a target into the BPF hook under test. If that hook is TC egress, it runs on the
+     * client-side interface.
      */
     public Step target(Packet packet) {
         Side side = Arrays.stream(Role.values())
@@ -175,8 +175,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // XDP writes a TCP checksum of zero as 0xffff, but the tests expect 0x0000, so convert it. With SNI routing,
-        // any checksum can be zero by chance, because SYN cookies depend on the time.
+        // Normalize a TCP checksum of 0xffff (as XDP writes it) to the equivalent 0x0000 (as the tests expect it). Any
+        // SNI test can hit this value by chance, because SYN cookies depend on the time.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
@@ -211,7 +211,6 @@ public final class Story {
         return returned(packet, Role.VIP, Role.CLIENT);
     }
 
-    /** Completes a handshake between the client and the target. */
     public void handshake() {
         handshake(Role.CLIENT, Role.VIP, Role.TARGET);
     }

@@ -67,9 +67,10 @@ final class Tenants {
     }
 
     /**
-     * Like {@link #row}, but adds a second test case in which the TC egress hook handles the target's packets.
+     * Creates two test cases with the same steps. The first is a normal {@link #row}. In the second, the target's
+     * packets go through the TC egress hook.
      *
-     * @param others further reason codes that the data path must count in both cases
+     * @param others additional reason codes that both test cases expect
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

@@ -19,11 +19,7 @@ import io.weir.stats.Reason;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * A test connection whose source address and port are translated.
- *
- * @param source the host whose address the target sees
- */
+/** A test connection with source NAT. The target sees it coming from {@code source} and {@code port}. */
 record Translated(Story story, Role client, int clientPort, Role vip, Role target, Role source, int port) {
 
     static Translated usual(Story story) {

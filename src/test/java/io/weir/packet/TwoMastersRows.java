@@ -153,9 +153,8 @@ final class TwoMastersRows {
     }
 
     /**
-     * Builds a test case in which the data path must not mistake a packet for another VRRP master's announcement. The
-     * case sends the packet, and then checks that neighbour solicitations still pass. A real announcement would block
-     * them.
+     * Builds a test case for a packet that only resembles an announcement from a second VRRP master. After a real
+     * announcement, the data path drops neighbour solicitations. After this packet, it must still pass them.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

@@ -163,8 +163,8 @@ class WaitingTest extends SurroundedTest {
     }
 
     /**
-     * Runs the queue's BPF program on a waiting packet, and asserts that the program redirects the packet. The queue
-     * works by circulating packets between two interfaces.
+     * Runs the wait queue's BPF program once on a packet, and expects a redirect. Packets wait by looping between two
+     * interfaces.
      */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);

@@ -34,8 +34,7 @@ class CheckShareTest {
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 3 | lb-1 lb-3 lb-5",
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 9 | lb-1 lb-2 lb-3 lb-4 lb-5",
             })
-    void all_weir_versions_assign_the_health_checks_of_a_target_to_the_same_nodes(
-            String nodes, int count, String checkers) {
+    void the_assignment_of_health_checks_to_nodes_is_stable_across_versions(String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
         assertThat(CheckShare.checkers(target, names(nodes), count))

@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open phase should admit 3 connections, but may admit 5 more. The breaker reacts up to one second
-        // late. In that second, clients open 20 connections, and the target gets a quarter of them.
+        // Allow 3 trial connections per half-open phase, plus 20 / 4 because the circuit breaker can react one second
+        // late. Clients open 20 connections per second, and the target gets a quarter of them.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
@@ -117,7 +117,7 @@ class CircuitLoopTest {
     }
 
     @Test
-    void an_error_rate_of_a_quarter_does_not_open_the_circuit() {
+    void the_circuit_stays_closed_at_an_error_rate_of_25_percent() {
         Loop loop = new Loop(50);
         for (int second = 0; second < 300; second++) {
             loop.run(second % 4 == 3 ? Behavior.REFUSES : Behavior.GOOD, 1);

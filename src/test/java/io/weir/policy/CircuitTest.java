@@ -57,9 +57,8 @@ class CircuitTest {
      * Each row has a description, a list of steps, and the circuit's expected state after each step (C: closed, O:
      * open, H: half-open).
      *
-     * <p>A step has the form {@code second:event}. The event is empty, an operator's command, or three connection
-     * counts. For example, {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5
-     * have failed.
+     * <p>A step starts with its time in seconds. {@code 2:} only advances the clock. {@code 1:9/8/5} reports 9 new
+     * connection attempts and 8 results, of which 5 are failures. A step can also name an operator's command.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """

@@ -38,7 +38,7 @@ class HealthTrackTest {
             UNHEALTHY | 1 | 0 | failure | UNHEALTHY | 0 | 1
             UNHEALTHY | 0 | 9 | failure | UNHEALTHY | 0 | 10
             """)
-    void every_check_result_in_every_health_status_follows_the_transition_table(
+    void a_check_result_updates_the_health_status_and_the_success_and_failure_counts(
             Status status, int successes, int failures, String result, Status next, int good, int bad) {
         HealthTrack track = new HealthTrack(CHECK, status, successes, failures, OptionalLong.of(7));
 
@@ -60,7 +60,7 @@ class HealthTrackTest {
             down and back              | ++---++    | HHHHUUH
             not back at once           | ---+-+-++  | UUUUUUUUH
             """)
-    void sequences_of_check_results_lead_to_the_expected_health_statuses(
+    void the_health_status_follows_a_series_of_passed_and_failed_checks(
             String situation, String results, String trail) {
         StringBuilder seen = new StringBuilder();
         HealthTrack track = HealthTrack.of(CHECK);

@@ -29,17 +29,16 @@ class ImbalanceTest {
 
     @ParameterizedTest
     @CsvSource({"105 95, true", "106 94, false", "3 1, true", "4 0, false", "1 0, true"})
-    void a_balanced_target_may_deviate_from_its_share_by_one_connection_or_five_percent(
-            String open, boolean isBalanced) {
+    void an_imbalance_of_one_connection_or_five_percent_is_tolerated(String open, boolean isBalanced) {
         assertThat(imbalance("1 1", open, "- -", 0).isWithin(Imbalance.TOLERANCE_PERCENT))
                 .isEqualTo(isBalanced);
     }
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // Each target should have 100 connections, so the last two are short by 50 and 100. These shortfalls become
-        // their weights. steering(true) is for the least-connections algorithm, where both keep their configured weight
-        // of 7.
+        // A fair share is 100 connections. The last two targets lack 50 and 100, so they get the weights 50 and 100.
+        //
+        // The argument "true" selects least connections. These two targets then keep their configured weight, 7.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
@@ -54,8 +53,8 @@ class ImbalanceTest {
 
     @Test
     void every_target_keeps_at_least_one_lookup_table_slot_during_a_rebalance() {
-        // The targets with weight 0 still get one lookup table slot each. Without a slot, the data path would treat
-        // them as out of service.
+        // A rebalance can set a healthy target's weight to 0 temporarily. The target still needs one slot, or the data
+        // path would treat it as out of service.
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 

@@ -60,19 +60,15 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Measures how a target's share of connections oscillates around its ideal share. Returns the amplitude of each
-     * swing.
+     * A target's share of the connections swings above and below its ideal share. Returns the peak deviation of each
+     * swing. An overshoot of up to 0.1 does not count as a swing, because it is within the algorithm's precision.
      *
-     * <p>A new swing begins when the deviation changes its sign. Deviations of up to 0.1 begin no swing, because they
-     * are within the algorithm's precision.
-     *
-     * @param distances the deviation after each weight update, measured as logit(share) - logit(ideal share), where
-     *     logit(p) = ln(p / (1 - p))
+     * @param distances the deviation from the ideal share after each weight update, on a logit (log-odds) scale
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // Track the amplitude of the current oscillation, on a logit scale. The target starts with 100 % of the
-        // connections, but logit(100 %) is infinite. So start with logit(99.9 %), which is about ln(1000).
+        // "furthest" is the peak deviation of the current swing. The target starts with all connections, for which the
+        // deviation is infinite. Use ln(1000) instead, which corresponds to a share of 99.9 %.
         double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {

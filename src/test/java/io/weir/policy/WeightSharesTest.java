@@ -18,7 +18,7 @@ class WeightSharesTest {
 
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
-        // If no target is usable, the effective weights must add up to 0 instead.
+        // Expect a total weight of 0 for a group without usable targets.
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);

@@ -59,7 +59,8 @@ class WeightsTest {
             a name with three addresses            | 50 50-s3 50-s3 50-s3 | 50 17 17 16
             one address of a name is unhealthy     | 50 50-s2 50-s2u   | 67 33 0
             """)
-    void available_targets_share_the_weight_of_excluded_ones(String situation, String candidates, String expected) {
+    void the_weight_of_an_unavailable_target_is_divided_among_the_other_targets(
+            String situation, String candidates, String expected) {
         assertThat(Weights.effective(candidates(candidates), WhenNoTarget.DROP))
                 .extracting(Effective::weight)
                 .containsExactlyElementsOf(
@@ -73,8 +74,7 @@ class WeightsTest {
             50-u 50-d        | 0 0      | unhealthy: connection refused; no target is left, clients are refused; drained; no target is left, clients are refused
             50-u 50-h10      | 0 100    | unhealthy: connection refused; all targets failed: original weights (circuit half-open)
             """)
-    void in_reject_mode_failed_targets_get_no_traffic_even_if_all_targets_have_failed(
-            String candidates, String weights, String reasons) {
+    void reject_mode_never_falls_back_to_unhealthy_targets(String candidates, String weights, String reasons) {
         List<Effective> effective = Weights.effective(candidates(candidates), WhenNoTarget.REJECT);
         assertThat(effective.stream().map(each -> String.valueOf(each.weight())))
                 .containsExactly(weights.split(" "));
@@ -143,7 +143,7 @@ class WeightsTest {
     }
 
     @Test
-    void slow_start_is_not_a_valid_reason_to_exclude_a_target() {
+    void excluding_a_target_because_of_slow_start_throws_an_exception() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

@@ -37,7 +37,7 @@ class DatabaseChecksTest {
         checks.close();
     }
 
-    /** A TCP check must not complete the handshake, because MySQL would count the connection as a failed login. */
+    /** If these probes completed the handshake, a MySQL server would count each probe as a failed login. */
     @Test
     void tcp_checks_and_reachability_tests_never_complete_the_tcp_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
@@ -88,7 +88,7 @@ class DatabaseChecksTest {
             """)
     void a_MySQL_check_without_a_configured_user_passes_even_if_the_login_is_refused(
             String keys, String methods, int error, String answerLengths, boolean passes) {
-        // A server error such as 1040 (too many connections) must still fail the check.
+        // The check tolerates login errors, but fails on server errors such as 1040 (too many connections).
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);

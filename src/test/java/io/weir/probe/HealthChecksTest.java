@@ -230,7 +230,7 @@ class HealthChecksTest {
         "[2001:db8::9],    8443, [2001:db8::9],    2001:db8::9",
         "[2001:db8::9]:1,  8443, [2001:db8::9]:1,  2001:db8::9"
     })
-    void a_port_in_the_host_option_appears_in_the_host_header_but_not_in_the_tls_name(
+    void the_host_header_keeps_a_configured_port_but_the_tls_server_name_omits_it(
             String host, int port, String header, String peer) {
         Probe probe =
                 new Probe(Endpoint.of("10.0.0.1", port), check(Type.HTTPS, "/", Optional.of(host), Optional.empty()));

@@ -186,7 +186,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_failed_check_is_repeated_if_the_link_came_back_during_the_check() {
+    void a_health_check_that_times_out_while_the_link_recovers_is_retried() {
         world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         world.answer(OTHER, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(both(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
@@ -206,7 +206,8 @@ class HealthProberTest {
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
-    void the_first_unanswered_check_after_a_link_failure_is_repeated_once(CheckError error, boolean isTargetUp) {
+    void an_unanswered_health_check_is_retried_once_if_the_link_has_just_come_back(
+            CheckError error, boolean isTargetUp) {
         world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
         world.prober.setTargets(one(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(5000);
@@ -223,7 +224,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_check_that_is_cancelled_by_a_shutdown_is_ignored() {
+    void a_health_check_cancelled_by_shutdown_records_no_result() {
         CompletableFuture<CheckResult> running = new CompletableFuture<>();
         HealthProber prober = new HealthProber(world, _ -> running, () -> world.now * MILLI, new Random(1));
         prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);

@@ -201,7 +201,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_dns_answer_is_accepted_only_if_its_addresses_fit_in_memory() {
+    void a_dns_answer_is_refused_if_it_exceeds_the_heap_budget() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
         watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));

@@ -64,7 +64,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_remembered_target_that_returns_during_its_check_fails_only_once() {
+    void a_failed_check_counts_once_even_if_its_target_is_removed_and_added_again_meanwhile() {
         watch(Type.TCP, SECOND);
         prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
         watch(Type.TCP, SECOND);
@@ -77,7 +77,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_remembered_target_that_returns_after_its_check_is_checked_again() {
+    void a_check_that_ends_while_its_target_is_removed_is_repeated_when_the_target_returns() {
         watch(Type.TCP, SECOND);
         prober.setTargets(Map.of(), Set.of(TARGET), _ -> Status.HEALTHY);
         checks.getFirst().complete(TIMEOUT);
@@ -105,7 +105,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_running_check_is_not_started_again_when_due_or_requested() {
+    void a_health_check_does_not_start_while_the_previous_check_is_running() {
         watch(Type.TCP, SECOND);
         passSecond(prober.runner);
         prober.checkNow(TARGET);
@@ -114,7 +114,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     }
 
     @Test
-    void a_running_lookup_is_not_started_again_when_due_or_requested() {
+    void only_one_dns_lookup_of_a_name_runs_at_a_time() {
         List<CompletableFuture<NameResolver.Answer>> lookups = new ArrayList<>();
         NameWatch names = new NameWatch(
                 _ -> {}, _ -> start(lookups), Optional.empty(), () -> now, InstantSource.system(), new Random(1));

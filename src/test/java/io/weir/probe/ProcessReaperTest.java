@@ -57,7 +57,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void shutdown_kills_the_children_of_a_check_program_without_failing_the_check() throws Exception {
+    void shutdown_cancels_a_health_check_and_kills_its_child_processes() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         checks.close();
         awaitEnd(children);
@@ -65,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void non_daemon_child_processes_are_killed_when_a_check_program_exits_normally() throws Exception {
+    void when_a_check_program_exits_its_children_are_killed_unless_they_are_daemons() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

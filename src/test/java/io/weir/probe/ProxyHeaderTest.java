@@ -73,7 +73,7 @@ class ProxyHeaderTest {
 
     @Test
     void a_health_check_inherits_the_proxy_protocol_setting() {
-        // The target's health check omits :proxy-protocol, so the value comes from the proxy's health check.
+        // The target's health check must inherit ":proxy-protocol false" from the proxy's health check.
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}

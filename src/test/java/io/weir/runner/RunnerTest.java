@@ -89,7 +89,7 @@ class RunnerTest {
     }
 
     @Test
-    void each_test_class_is_dequeued_once_and_take_from_back_returns_no_lab_tests() {
+    void the_schedule_hands_out_each_test_class_exactly_once() {
         Schedule schedule = new Schedule(List.of(RunnerTest.class, Passing.class, Lab.class));
         assertThat(schedule.takeFromBack()).contains(RunnerTest.class);
         assertThat(schedule.takeFromBack()).isEmpty();

@@ -21,8 +21,8 @@ import org.junit.platform.commons.support.AnnotationSupport;
 final class Schedule {
 
     /**
-     * The slowest test classes, in the order in which they start. The first three run in parallel. SystemTest needs
-     * much CPU time to start six nodes, so the second and third entries must be classes that need little.
+     * The slowest test classes, in starting order. The first three run in parallel. SystemTest is CPU-heavy because it
+     * starts six nodes, so the next two classes must use little CPU.
      */
     private static final List<String> LONGEST =
             List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
@@ -49,14 +49,14 @@ final class Schedule {
         return LONGEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
     }
 
-    /** Returns the next lab test class, or another class if no lab test is left. */
+    /** Takes the first test class from the queue. The lab tests are at the front. */
     synchronized Optional<Class<?>> takeFromFront() {
         return Optional.ofNullable(queue.pollFirst());
     }
 
     /**
-     * Takes the last test class from the queue, unless it is a lab test. Lab tests are left to the other JVMs, because
-     * too many parallel lab tests would overload a small machine.
+     * Returns the next class for the one JVM that runs no lab tests. Empty if only lab tests are left. Running lab
+     * tests in every JVM would overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

@@ -67,7 +67,7 @@ record Selection(List<Name> included, List<Name> excluded) {
                     && method.matcher(methodName).matches();
         }
 
-        /** Matches the classes with this name in any package, and their nested classes. */
+        /** Returns a regex for the classes that match the glob in any package. It also matches their nested classes. */
         private static Pattern classes(String glob) {
             return Pattern.compile("(.*\\.)?" + regex(glob) + "(\\$.*)?");
         }

@@ -130,7 +130,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_manual_unhealthy_report_stays_in_effect_after_the_node_that_sent_it_dies() {
+    void a_target_manually_marked_unhealthy_stays_unhealthy_if_the_reporting_node_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

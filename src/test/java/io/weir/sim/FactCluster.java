@@ -130,12 +130,7 @@ final class FactCluster {
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /**
-     * Makes a target unreachable from the first few nodes of the cluster.
-     *
-     * @param witnesses the number of nodes that lose the target
-     * @return the id of the first node
-     */
+    /** Makes a target unreachable from the first {@code witnesses} nodes, and returns the id of the first node. */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
         List<NodeId> all = List.copyOf(world.all());

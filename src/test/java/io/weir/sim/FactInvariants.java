@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Asserts that a simulated node applies the target state that the cluster shares, such as drains. */
+/** Asserts that a simulated node obeys the cluster's decisions about targets, such as drains. */
 final class FactInvariants {
 
     private final FactNode node;

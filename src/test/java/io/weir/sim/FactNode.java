@@ -220,8 +220,8 @@ final class FactNode implements Process {
     }
 
     /**
-     * Schedules a local check of each target that a peer has newly reported as failed. As on a real node, the target
-     * counts as failed until the local check has run.
+     * Schedules a local health check when a peer reports a new target failure. Until that check has run, this node
+     * believes the peer, as a real node does.
      */
     private void checkReported() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();

@@ -30,7 +30,7 @@ class FactSimulationTest {
 
     @Test
     @Tag("slow")
-    void all_nodes_agree_on_target_state_in_each_of_ten_thousand_fault_simulations() {
+    void all_nodes_agree_on_target_state_in_10000_simulations_with_random_faults() {
         int seeds = Integer.getInteger("sim.seeds", 10_000);
         LongAdder steps = new LongAdder();
         long began = System.nanoTime();
@@ -185,7 +185,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_cluster_restart_restores_only_the_drains_and_overrides_that_are_still_active() {
+    void only_active_drains_and_overrides_survive_a_cluster_restart() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
@@ -241,7 +241,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_target_failure_stays_reported_while_any_node_still_observes_it() {
+    void the_cluster_remembers_a_target_failure_as_long_as_one_node_still_sees_it() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 2);
@@ -254,7 +254,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_completes_although_a_peer_is_dead() {
+    void a_dead_peer_does_not_prevent_a_drain_from_completing() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);

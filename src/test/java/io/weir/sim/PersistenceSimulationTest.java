@@ -25,8 +25,9 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates of a client's persistence entry. It must exceed the network delay. Updates
-     * carry an age instead of a timestamp, so a delayed update could overwrite a newer one.
+     * The minimum time between two updates of a client's persistence entry. It must exceed the network delay. An update
+     * carries its age, not a timestamp, so a delay makes it look newer than it is. It could then overwrite a later
+     * update.
      */
     private static final int APART_MS = 4_000;
 

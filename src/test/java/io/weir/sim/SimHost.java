@@ -105,8 +105,8 @@ final class SimHost implements Host {
     }
 
     /**
-     * Breaks the link to a peer. With a probability of 50 %, this node gets a {@code down} callback shortly afterwards.
-     * In either case, it later gets a {@code dead} callback, unless the peer has reconnected.
+     * Breaks the link to a peer. Half of the time, this node notices quickly and gets a {@code down} callback. Unless
+     * the peer reconnects, this node always gets a {@code dead} callback later.
      */
     void lose(NodeId peer) {
         Link link = links.get(peer);

@@ -27,19 +27,18 @@ import java.util.function.Function;
  * Injects a fault ("accident") into a node's files or configuration revisions, and repairs the files afterwards. The
  * node must either keep its configuration, or refuse to start and report why.
  *
- * <p>Before the fault, the test changes the access lists to block one client and admit another. The connections of
- * these two clients then reveal whether a node has lost its access lists or has reverted to an older configuration.
+ * <p>The test first edits the access lists to block one client and allow another. Both rules must still apply after the
+ * fault. Otherwise the node has lost its lists, or has gone back to an older configuration.
  */
 record Accidents(Site site, Traffic traffic, Feature accident) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The codes of problems with the configuration or the stored state. No node may report these problems once an
-     * injected fault has been repaired.
+     * The alerts that must clear on all nodes once the injected fault is repaired.
      *
-     * <p>Other problem codes are checked only at the end of the scenario, because an earlier test step may have caused
-     * them.
+     * <p>The list covers only the configuration and the stored state. Other alerts may come from an earlier test step,
+     * so they are checked at the end of the scenario.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -191,10 +190,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies an unwanted configuration on one node, and then calls {@code undo} on another node to roll it back.
+     * Applies an unwanted configuration on one node. Then {@code undo} rolls it back from another node.
      *
-     * <p>With {@code ROLLBACK_WITHOUT_DNS}, the restored configuration contains a host name that no longer resolves,
-     * because the test has deleted it from /etc/hosts.
+     * <p>The scenario {@code ROLLBACK_WITHOUT_DNS} makes the rollback harder: a host name in the old configuration has
+     * been deleted from /etc/hosts.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);
@@ -210,7 +209,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Restarts the active node in one of three ways, chosen at random. One of them is a reboot, which also removes the
+     * Kills, stops or powers off the active node, chosen at random, and starts it again. Powering off also removes the
      * node's BPF programs and /run/weir.
      */
     private void restart(Consumer<Node> start) {

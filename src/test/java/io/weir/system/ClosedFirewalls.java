@@ -14,9 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes the servers' firewalls block everything but health checks, and waits until a node reports the problem {@code
- * connections_fail}. This step runs before the test traffic starts, because one successful connection would delay the
- * report by 30 seconds.
+ * Checks that a node reports {@code connections_fail} when the servers' firewalls block clients but allow health
+ * checks. Run this before any other test traffic, because one successful connection delays the report by 30 seconds.
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
 

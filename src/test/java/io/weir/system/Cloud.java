@@ -23,9 +23,13 @@ final class Cloud {
     private static final Duration TIMEOUT = Duration.ofSeconds(45);
 
     /**
-     * The template of the shell script that moves floating addresses to a node. The first format argument is a
-     * directory, in which the script records the owner of each address. The second is the node's name. The third is the
-     * body of the {@code case} statement, with one branch per address.
+     * A shell script that moves floating addresses to a node. Its format arguments are:
+     *
+     * <ol>
+     * <li>the directory in which the script records the owner of each address
+     * <li>the node's name
+     * <li>the {@code case} branches, one per address
+     * </ol>
      */
     private static final String HOOK = """
             cd %s || exit

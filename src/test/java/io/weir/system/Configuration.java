@@ -43,8 +43,8 @@ import java.util.stream.Stream;
  * Generates the configuration file of a test scenario.
  *
  * @param lists the access list files; empty until {@link Accidents} creates them
- * @param hasNamedSource whether each proxy has a source route that matches clients by host name. The name is written to
- *     /etc/hosts only if this is true
+ * @param hasNamedSource if true, each proxy gets a source route for a client host name, and /etc/hosts gets an entry
+ *     for that name
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
@@ -54,10 +54,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The TCP idle timeout with {@link Feature#SHORT_TIMEOUTS}. */
     static final int IDLE_TIMEOUT_SEC = 5;
 
-    /** The index of the server that is missing from the configuration {@link Version#SERVER_REMOVED}. */
+    /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
     static final int REMOVED = 1;
 
-    /** Source routes can use a host name, which resolves to this address. No test client has this address. */
+    /** The address of the host name that is used in source routes. It matches no test client. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -208,10 +208,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // A service can serve the node's own clients in two ways: it sets :local-clients, or it listens on lo.
+            // Clients on the node itself need either :local-clients or a listener on lo. The tests cover both.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // Some services omit :cross-family, to test its default. The default is true if a VIP has no target of the
-            // same address family.
+            // Weir enables :cross-family by default if, for example, an IPv4 VIP has only IPv6 targets. Some services
+            // omit the key to test this default.
             case CROSS_FAMILY ->
                 service.listsVips()
                                 && Stream.of(HOST_NAMES, TARGET_FILES, TARGETS_FROM_SRV)
@@ -262,9 +262,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // Several servers share one target file, but the configuration must list the file only once. So
-                        // keep only the entry of server 0 (server 2 for BY_SOURCE). Avoid server 1, because the test
-                        // can remove it.
+                        // Several servers share this target file. To list the file only once, emit it for just one of
+                        // them. Do not use server 1 for that, because the test can remove it.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -139,7 +139,9 @@ final class Connection {
      */
     final AtomicInteger datagramsReceived = new AtomicInteger();
 
-    /** Describes any corrupted bytes received. They fail the test, even during an injected fault. */
+    /**
+     * An error message if corrupt data was received. Corruption always fails the test, even during an injected fault.
+     */
     volatile Optional<String> corruption = Optional.empty();
 
     /** Tells a long-lived connection to do a last exchange and close. */

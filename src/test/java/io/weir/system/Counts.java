@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master's own count must include every connection, because connection limits and admin commands
-        // use only that count. So check the master's count instead of the sum over all nodes.
+        // With VRRP, check that the master alone counts every connection. A correct sum over all nodes is not enough,
+        // because connection limits and admin commands use only the master's count.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -90,7 +90,8 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // In these setups, a connection can pass through two nodes. Both may count it, as the manual says.
+        // A connection can pass through two nodes if it uses BGP with full NAT, or if its server runs on a node. The
+        // manual allows both nodes to count it.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Counts which pairs of features were tested together in one service. */
+/** Tracks pairwise test coverage. A pair of features is covered once a test has used both in the same service. */
 final class Coverage {
 
     private final Set<Set<Feature>> feasible = new HashSet<>();

@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 final class DatagramClient implements Runnable {
 
     /**
-     * The number of requests in a long flow with {@code :per-datagram}. It is high so that every server gets a request.
-     * Even for the server with the smallest share (1/11), the chance of getting no request is below 10^-8.
+     * The number of requests that a long-lived client sends to a {@code :per-datagram} service. Every server must get
+     * at least one. A server's share is at least 1/11, so the chance that all 200 requests miss it is below 10^-8.
      */
     static final int SPREAD_QUESTIONS = 200;
 

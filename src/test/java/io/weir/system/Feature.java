@@ -146,7 +146,7 @@ enum Feature {
         NEWER_SITE,
         EVENT,
 
-        /** Like {@link #EVENT}, but for operations that were added after the last Weir release, such as a rebalance. */
+        /** An operation that the last Weir release does not support, such as a rebalance. */
         NEWER_EVENT,
         /** An event such as a typo in an access list, a lost state file, or a configuration rollback. */
         ACCIDENT,
@@ -176,8 +176,8 @@ enum Feature {
     final Kind kind;
 
     /**
-     * The configuration text that enables this feature. It is empty if the feature has no fixed text; {@link
-     * Configuration} then builds any text that is needed.
+     * The configuration text that enables this feature. Empty if no text is needed, or if {@link Configuration}
+     * generates the text.
      */
     final String keys;
 
@@ -211,7 +211,7 @@ enum Feature {
         };
     }
 
-    /** Returns the features that conflict with this one. If A lists B, then B does not also list A. */
+    /** Returns features that conflict with this one. Each conflict is listed under only one of its two features. */
     private List<Feature> excludes() {
         return switch (this) {
             // BGP cannot be combined with these features:
@@ -219,9 +219,8 @@ enum Feature {
             // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
             // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // DSR excludes:
-            // - SERVER_RESETS. A server's RST bypasses Weir, so Weir would count the connection as open for minutes.
-            // - The other features, because Weir does not support them with DSR.
+            // DSR cannot be tested with SERVER_RESETS: a server's RST bypasses Weir, so Weir would count the connection
+            // as open for minutes. Weir does not support the other listed features with DSR.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
             // address, so a packet sent to the VIP from one node would never reach the other node.
@@ -234,8 +233,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // SOURCE_NETWORKS is incompatible with servers on the Weir nodes. Their replies go through the router, and
-            // may come back on an unexpected interface. Weir would then miss their FINs. See docs/full-nat.md.
+            // With SOURCE_NETWORKS, a server on a Weir node sends its replies through the router. They may come back on
+            // an unexpected interface, where Weir would miss the server's FIN. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);
@@ -253,8 +252,8 @@ enum Feature {
     }
 
     /**
-     * Whether this feature makes Weir refuse the given connection. When adding a case, make sure that it does not
-     * refuse all connections of a service.
+     * Whether this feature makes Weir refuse the given connection. Every feature must let some of a service's
+     * connections through.
      */
     boolean refuses(Connection.Plan plan) {
         return switch (this) {

@@ -10,14 +10,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The record of one system test scenario: its connections, its events, and the periods in which special rules apply to
- * connections. For example, new connections are allowed to fail while a VIP moves.
+ * Records the connections and events of one system test scenario. Also records temporary rules, such as "new
+ * connections may fail while this VIP moves".
  */
 final class History {
 
     /**
-     * Connections opened up to this many seconds before a failover or other disruption are allowed to break. They may
-     * still be in their handshake, or not yet replicated.
+     * A disruption, such as a failover, may break connections that are at most this many seconds old. Such connections
+     * may still be in their handshake, or not yet replicated.
      */
     private static final double LEAD_SECONDS = 2;
 

@@ -146,12 +146,11 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection respects session persistence. It must reach the same server as the client's previous
-     * connection, unless the set of targets has changed.
+     * Checks session persistence: a client must reach the same server as last time, unless the targets have changed.
      *
-     * <p>With BGP, the check is looser, because several nodes are active and replication takes up to {@code
-     * REPLICATION_SECONDS}. Two connections opened within that time may get different servers. Either server is then
-     * valid for the client's next connection.
+     * <p>With BGP, several nodes are active, and they need up to {@code REPLICATION_SECONDS} to share a client's
+     * server. During that time, one node may send the client to server A and another to server B. The check then
+     * accepts both A and B.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -173,8 +172,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Do not check table-based persistence for the clients that test the access lists. Such a client may open
-        // several connections before Weir has stored its persistence entry.
+        // LISTED_CLIENTS may connect several times before Weir has stored their server in the persistence table. So
+        // only hash-based persistence is guaranteed for them.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -193,10 +192,10 @@ record Judge(History history) {
     }
 
     /**
-     * Whether two connections of one client may reach different servers despite session persistence. They may if the
-     * targets changed after the first connection began and before both were served.
+     * Whether the set of targets changed while a client was opening these two connections. If so, the connections may
+     * reach different servers despite session persistence.
      *
-     * <p>The first connection is not always served first, because SNI routing delays a connection that sends no
+     * <p>Either connection may be the last to reach a server, because SNI routing delays connections without a
      * ClientHello.
      */
     private boolean mayMove(Connection before, Connection after) {

@@ -24,12 +24,12 @@ class JudgeTest {
     private final History history = new History();
 
     /**
-     * The same client connects twice, to different servers. The first two parameters say when each connection is
-     * served, in seconds after a drain starts. A negative time is before the drain.
+     * One client opens two connections and gets two different servers. That is an error only if both connections were
+     * served before the drain began. Times are in seconds, and the drain begins at 0.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void a_change_of_server_violates_session_persistence_unless_a_drain_explains_it(
+    void a_persistent_client_may_get_another_server_only_after_a_drain_has_begun(
             double firstServed, double secondServed, boolean isViolation) {
         double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
         connect(1, drain - 1.0, drain + firstServed, 1);
@@ -42,7 +42,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
-    void an_idle_connection_may_end_only_with_a_reset_after_its_timeout(
+    void ending_an_idle_connection_early_or_without_a_reset_is_a_violation(
             double idle, boolean wasReset, boolean isViolation) {
         Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;
@@ -55,7 +55,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "answers from {0} servers")
     @CsvSource({"1, true", "2, true", "3, false"})
-    void in_per_datagram_mode_the_datagrams_of_one_socket_must_reach_every_server(int servers, boolean isViolation) {
+    void a_violation_is_reported_if_per_datagram_balancing_skips_a_server(int servers, boolean isViolation) {
         Connection flow = add(Feature.PER_DATAGRAM, Kind.UDP);
         for (int i = 0; i < DatagramClient.SPREAD_QUESTIONS; i++) {
             flow.datagramSources.put(i % servers, flow.peer.orElseThrow());

@@ -60,8 +60,8 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
-        // Make ECMP hash each packet's 5-tuple (policy 3). Policy 1 is unsuitable on a veth: its hash comes from the
-        // sending socket and changes with each retransmission, which would move connections between nodes.
+        // Use hash policy 3, so that ECMP hashes the 5-tuple. On a veth, policy 1 would reuse the sending socket's
+        // hash. That hash changes with each retransmission, so connections would move between nodes.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");

@@ -145,9 +145,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to make clients and servers use different masters. All hosts now use the second master, because it
-            // announced the VIPs last. A host may switch back to the first master when its ARP entry expires. So expire
-            // the entries of either the clients or the servers, but not both.
+            // Try to provoke asymmetric routing. The second master announced the VIPs last, so all hosts now use it.
+            // Expire the ARP entries on one side only (clients or servers), so that this side may return to the first
+            // master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

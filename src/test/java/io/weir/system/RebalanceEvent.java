@@ -24,9 +24,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * A test event that spreads each service's connections unevenly over its servers, and then requests a rebalance. If a
- * node reports that it has reset a connection, both the client and the server must see that connection end. No other
- * connection may break. Afterwards, each server must have its share of the connections.
+ * Loads the servers unevenly, and then requests a rebalance. Checks that:
+ * <ul>
+ * <li>the client and the server both notice each reset that a node reports
+ * <li>no other connection breaks
+ * <li>each server ends up with its share of the connections
+ * </ul>
  */
 final class RebalanceEvent {
 
@@ -34,9 +37,8 @@ final class RebalanceEvent {
     private static final int EXTRA = 24;
 
     /**
-     * The test expects the rebalance to reset connections only if a service has at least this many per node. With
-     * fewer, even a server without connections may count as balanced, because Weir tolerates an imbalance of one
-     * connection.
+     * A service needs this many connections per node before the test expects a rebalance to reset any. Weir tolerates
+     * an imbalance of one connection, so a service with very few connections may already count as balanced.
      */
     private static final int ENOUGH = 6;
 
@@ -177,8 +179,8 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // The rebalance waits for each reset client to reconnect. Some test clients never do, because they have
-            // finished or moved to another node. Open connections in their place, to avoid a timeout.
+            // After resetting a connection, the rebalance waits for the client to reconnect. A test client may have
+            // finished or moved to another node. Open an extra connection, so that the rebalance does not time out.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
@@ -201,10 +203,11 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the test's extra connections to this proxy that were open at {@code time} and are still open. Skips
-     * clients that run on a node, so that all returned connections pass through the VRRP master.
+     * Returns the connections to this proxy that have stayed open since {@code time}. Considers only connections that
+     * {@link #unbalance} opened.
      *
-     * <p>With BGP, returns an empty list, because the test cannot tell which node carries a connection.
+     * <p>All returned connections must pass through the VRRP master, so clients that run on a node are left out. With
+     * BGP the list is empty, because the test cannot tell which node carries a connection.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

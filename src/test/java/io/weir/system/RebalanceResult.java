@@ -16,10 +16,7 @@ import java.util.stream.Stream;
  */
 record RebalanceResult(Configuration configuration, Service service, String proxy, JsonNode report) {
 
-    /**
-     * The fraction by which a target's connection count may differ from its ideal count and still be balanced. The
-     * value comes from the manual.
-     */
+    /** According to the manual, a target is balanced if its connection count is within 5% of the ideal count. */
     private static final double TOLERANCE = 0.05;
 
     /** Whether the node reports a successful rebalance, and every target has its expected share of the connections. */
@@ -28,10 +25,10 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Describes the first error in the report.
+     * Verifies the node's rebalance report, and returns the first inconsistency.
      *
-     * @param reset the connections that the node has reset, according to its progress reports
-     * @param kept connections that were open on the node during the whole rebalance
+     * @param reset the connections that the node says it has reset
+     * @param kept the connections that stayed open throughout the rebalance
      */
     Optional<String> error(List<Connection> reset, List<Connection> kept) {
         return Stream.of(
@@ -78,8 +75,8 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Counts the given connections per server, and compares the counts with a JSON field of the rebalance report.
-     * Returns false if the report's number is too low for any server.
+     * Whether the rebalance report accounts for all these connections. For each server, the report's {@code field} must
+     * be at least the number of connections to that server.
      */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()

@@ -59,14 +59,14 @@ record Scenario(
     }
 
     /**
-     * Adds random options that are newer than the last Weir release. They are chosen last and affect no other feature,
-     * so that the same scenario can run on that release without them.
+     * Randomly enables options that the last Weir release does not support. This step runs last and changes nothing
+     * else, so the rest of the scenario can still run on that release.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Options added after SOURCE_NETWORKS each use their own random generator. Adding an option then leaves all
-            // other random choices unchanged for a given seed.
+            // Adding a new option must not change the other random choices for a seed. So every option declared after
+            // SOURCE_NETWORKS gets its own random generator.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -78,11 +78,11 @@ record Scenario(
     }
 
     /**
-     * Inserts random faults between the scenario's events. Most scenarios get at most one fault. Scenarios with
-     * configuration revisions get up to four, because such scenarios are rare.
+     * Inserts at most one random fault between the scenario's events. Scenarios that use configuration revisions are
+     * rare, so they get up to four faults.
      *
-     * <p>The rest of the scenario must not change. So this method uses a separate random generator, and skips faults
-     * that would need additional features.
+     * <p>The faults use their own random generator and only features that the scenario already has. This keeps the rest
+     * of the scenario unchanged.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

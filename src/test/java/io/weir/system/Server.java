@@ -97,8 +97,8 @@ final class Server implements AutoCloseable {
     }
 
     /**
-     * Simulates a busy server. The server accepts one more connection per listening socket, and then pauses until
-     * {@code time} has passed.
+     * Simulates a busy server, which stops accepting connections for the given time. An accept() call that is already
+     * waiting still completes.
      */
     void beBusy(Duration time) {
         busyUntilNanos = System.nanoTime() + time.toNanos();

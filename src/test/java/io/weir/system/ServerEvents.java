@@ -72,7 +72,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second primary server besides server 0, because Weir never retries on an inactive backup.
+        // Weir never retries on an inactive backup. So a retry is possible only if server 1 is a primary, like server
+        // 0.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -161,8 +161,8 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>On a single switch, Weir normally uses a VIP as the source. But with, say, only IPv4 VIPs and IPv6 targets,
-     * Weir would use the node's own address, which cannot fail over. Such a proxy needs an explicit address.
+     * <p>In the ONE_SWITCH topology, the default source is a VIP of the target's address family. If there is no such
+     * VIP, Weir falls back to the node's own address, which cannot fail over. An explicit address avoids that.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -21,7 +21,7 @@ import us.bpsm.edn.parser.Parsers;
 /** Tests how the system test generates and minimizes scenarios, without running any node. */
 class SystemScenariosTest {
 
-    /** Maps a configuration key to the name of a table in the manual. That table lists the key's nested keys. */
+    /** For each configuration section, the name of the table that documents it in the manual. */
     private static final Map<String, String> TABLES = Map.of(
             ":proxies", "PROXY",
             ":session-persistence", "PERSISTENCE",
@@ -107,7 +107,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void minimizing_a_scenario_keeps_the_prerequisites_of_the_event_that_fails() {
+    void shrinking_a_failed_scenario_keeps_the_parts_that_the_failing_event_needs() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,
                 0,

@@ -58,8 +58,8 @@ class SystemTest {
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
     /**
-     * The random seeds to run, each with the feature combinations that its scenario must test. All features of a
-     * combination must occur in the same service.
+     * Maps each random seed to the sets of features that its scenario must cover. A set is covered if a single service
+     * has all of its features.
      */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
             172_147_006L,

@@ -86,9 +86,8 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>{@code --against} tests an older Weir version, so the scenario then avoids new configuration keys. Some
-     * faults, such as damaged files, need commands that the older version lacks. They are skipped unless {@code
-     * --accidents} is given.
+     * <p>When testing an older Weir version ({@code --against}), leaves out new configuration keys and faults that need
+     * new commands, such as damaged files. {@code --accidents} puts those faults back.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

@@ -55,7 +55,8 @@ record TargetFiles(Site site) {
     /**
      * Writes all target files.
      *
-     * @param isComplete returns true to list all servers of a service, or false to omit server 1
+     * @param isComplete selects the services whose files list all servers. The files of the other services omit the
+     *     server {@link Configuration#REMOVED}
      */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {
@@ -85,14 +86,14 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Runs a test event, such as a node restart, while the target files are missing:
+     * Checks that the nodes remember their targets while the files that list the targets are missing:
      * <ol>
-     * <li>Removes one server from the files. That server must keep its connections and get no new ones.
+     * <li>Removes one server from the files. It must keep its connections and get no new ones. Services with
+     *     backup servers are left unchanged, because the test does not expect a backup to become active.
      * <li>Deletes the files.
-     * <li>Runs the event. A node that restarts finds no files, so it must use the target list that it has saved.
+     * <li>Runs {@code event}. If the event restarts a node, the node must use its saved target list.
      * <li>Restores the files with all servers.
      * </ol>
-     * Step 1 skips services with backup servers. The removal could activate a backup, which the test does not expect.
      */
     void changeAround(Runnable event) {
         if (services().isEmpty()) {

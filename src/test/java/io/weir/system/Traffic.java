@@ -65,7 +65,7 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
-    /** From now on, expects the access lists to block this test client and to allow the other one. */
+    /** Records which of the two {@link Address#LISTED_CLIENTS} the access lists should now block. */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
     }

@@ -72,8 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run undisturbed. The wait must exceed {@code History.LEAD_SECONDS}, because the test ignores
-     * failures that happen within that time before the next disruption.
+     * Lets traffic run between two disruptions. Connections opened just before a disruption are allowed to break
+     * ({@code History.LEAD_SECONDS}). The wait must be longer than that, or it would test nothing.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -157,8 +157,8 @@ final class Trial {
      */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // During the burst, allow clients to change servers despite session persistence. If a busy server does not
-        // answer a SYN, Weir retries the SYN on another server.
+        // If a busy server does not answer a SYN, Weir retries on another server. So the test must tolerate breaks of
+        // session persistence during the burst.
         History.Period retries =
                 history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
         List<Traffic.Prepared> clients = services.stream()

@@ -52,11 +52,12 @@ final class Violation extends RuntimeException {
             return new Violation(this, message);
         }
 
-        /** Waits until the supplier reports no problem. Throws a violation of this invariant on timeout. */
+        /** Polls {@code problem} until it returns empty. Throws a {@link Violation} on timeout. */
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock first, so that one last poll starts after the deadline.
+                // Read the clock before polling. The wait then fails only if the problem still exists after the
+                // deadline.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

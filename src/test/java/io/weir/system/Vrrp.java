@@ -84,14 +84,13 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Deletes the host's neighbour entries for the VRRP addresses, so that the host must resolve them again. Use this
-     * while both nodes are master.
+     * Makes a host resolve the VRRP addresses again during a split brain. Waits until the host has learned the MAC
+     * address of {@code announcer}, and then deletes the host's neighbour entries for these addresses.
      *
-     * <p>This method avoids "ip neighbour flush", which keeps deleting until the table is empty. That could trigger a
-     * second ARP request, which both masters would answer.
+     * <p>Each entry is deleted exactly once. "ip neighbour flush" could also delete the fresh entry, and both masters
+     * would then answer a second ARP request.
      *
-     * @param announcer the node that has just claimed the addresses. The deletion waits until the host has learned this
-     *     node's MAC address
+     * @param announcer the node that has just claimed the addresses
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

@@ -224,7 +224,7 @@ public final class MemoryDataplane implements Dataplane {
         }
     }
 
-    /** The targets to which new connections can be sent in this target group. */
+    /** Returns the group's targets that can get new connections. */
     public Set<Endpoint> reachable(int group) {
         Set<Endpoint> endpoints = new TreeSet<>();
         for (Family family : Family.values()) {

@@ -22,7 +22,7 @@ public final class Namespaces implements AutoCloseable {
         this(prefix, "");
     }
 
-    /** @param instance an extra part of each namespace's name. It lets one process use the same prefix twice */
+    /** @param instance is appended to the prefix, so that one process can create several sets of namespaces */
     public Namespaces(String prefix, String instance) {
         this.prefix = Leftovers.ownName(prefix) + "-" + instance;
     }

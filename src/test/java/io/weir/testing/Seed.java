@@ -18,8 +18,8 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * The number of random test cases is divided by this factor in quick runs and in CI. CI needs fewer cases because
-     * it always uses the same seeds, so it finds no new bugs.
+     * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. CI repeats the same seeds every time, so
+     * more cases would add little.
      */
     private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
@@ -71,7 +71,8 @@ public final class Seed {
     }
 
     /**
-     * Like {@link #times}, but in parallel, for many independent cases. If several fail, any one of them is reported.
+     * Like {@link #times}, but runs the cases in parallel, so they must be independent. Reports only one failure, which
+     * may not be the first.
      */
     public static void timesInParallel(int cases, Case one) {
         long first = pick();

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The sorted targets and their Prometheus labels. They are cached until a proxy or target changes.
+ * Caches the sorted targets and their Prometheus labels until a proxy or target changes.
  *
- * @param indices maps each index in the data path's target table to the target's address
+ * @param indices the targets' addresses, keyed by their index in the data path
  */
 record MetricTargets(
         List<ProxyStatus> proxies,

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, and charges their size to the heap budget. The size is known only after reading. This method
-     * is synchronized, so that at most one scrape holds memory that has not been charged yet.
+     * Reads the metrics, and then reserves their size in the memory budget. The size is unknown in advance, so a read
+     * can exceed the budget. Synchronization ensures that only one scrape does so at a time.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

@@ -23,7 +23,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, plus Jetty's acceptor and selector threads. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection is closed as too slow if the server sends fewer bytes than this within one timeout period. */
+    /** A client must download at least this many bytes every 10 seconds, or the server closes its connection. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

@@ -85,8 +85,8 @@ final class MonotonicCounts<K, S> {
     /**
      * Converts the data path's current counter values into values that never decrease.
      *
-     * @param now the current values, by key and by data path slot
-     * @param isConfigured tests whether a key is in the configuration, rather than discovered from a file or DNS
+     * @param now the current counters of each target or proxy, by their array slot in the data path
+     * @param isConfigured returns false for a target that was discovered from a file or DNS
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
@@ -105,12 +105,12 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
         account.lastScrape = currentScrape;
-        // Keep the flag set. A removed target is still scraped until its connections end, with isConfigured false.
+        // Never clear wasConfigured: a target removed from the configuration is still scraped until its flows end.
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }
 
-    /** Ends a scrape. Any target or proxy whose counters were not updated during the scrape is treated as removed. */
+    /** Ends a scrape. If the scrape did not include a target or proxy, assumes that it was removed. */
     void endScrape() {
         if (accounts.size() > keysUpdatedInScrape) {
             accounts.forEach((key, account) -> {

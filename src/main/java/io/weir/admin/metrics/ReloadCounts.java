@@ -49,7 +49,7 @@ public final class ReloadCounts {
     }
 
     /**
-     * Counts a failure to apply a configuration from an admin API request. This raises no alert, because the
+     * Counts a configuration that was sent to the admin API and could not be applied. Raises no alert, because the
      * configuration file is not at fault.
      */
     public synchronized void failedForCaller(Result result) {

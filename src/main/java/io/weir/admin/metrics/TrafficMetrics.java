@@ -39,9 +39,9 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    /** @param later a snapshot that was taken after the counters were read */
+    /** Holds two engine snapshots, taken before and after the counters were read. */
     private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
-        /** Whether this BPF map index still belonged to the same target after the counters were read. */
+        /** Returns false if the target lost its BPF map index while the counters were being read. */
         boolean hasKept(int index, Endpoint target) {
             return later.targets() == snapshot.targets()
                     || target.equals(later.targets().get(index));
@@ -120,7 +120,7 @@ final class TrafficMetrics {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         traffic.forEach((place, counted) -> scrape.target(place)
                 .ifPresent(target -> rows.merge(target, Map.of(place, row(counted)), TrafficMetrics::union)));
-        // The byte and packet counters list only targets that have had traffic.
+        // These two metrics have no samples for a target until it has had traffic.
         MetricFamily bytes = page.counter(
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
@@ -152,7 +152,7 @@ final class TrafficMetrics {
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // The remaining rows belong to removed targets. Publish their counters, and end the scrape.
+        // Publish the counters of removed targets, which the loop above skipped. This also ends the scrape.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 public record ConfigRoutes(ManagedNode node) {
 
     /**
-     * The part of the {@code GET config} response that names each proxy's allow list and deny list.
-     * The record components must be named after the configuration keys.
+     * A subset of the {@code GET config} response: the files of each proxy's allow list and deny list. Do not rename
+     * the fields, because they must match the configuration keys.
      */
     public record AccessListsView(List<ProxyListsView> proxies) {
 

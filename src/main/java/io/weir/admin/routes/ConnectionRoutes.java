@@ -30,21 +30,21 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Routes for the connections in the flow table. A request may scan the whole table, so only one runs at a time. */
+/** The admin API endpoints for connections. Requests run one at a time, because each may scan the whole flow table. */
 public record ConnectionRoutes(ManagedNode node) {
 
     public static final int LARGEST_PAGE = 1000;
     /**
-     * The maximum number of connections per compact page. A larger page would overflow the GC's survivor space and grow
-     * the heap.
+     * The maximum number of connections in one response of the compact format. A larger response would overflow the
+     * garbage collector's survivor space, and the heap would grow.
      */
     public static final int LARGEST_COMPACT_PAGE = 3000;
 
     private static final int PAGE = 100;
 
     /**
-     * The cursor for the first page; it sorts before all connections. Without a cursor, the node would not cache its
-     * scan of the flow table for the following pages.
+     * A cursor that sorts before all connections. The first page uses it, because the node caches its flow table scan
+     * for later pages only if a request has a cursor.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

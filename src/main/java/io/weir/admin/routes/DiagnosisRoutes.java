@@ -75,7 +75,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** The number of packets that a trace has skipped so far. Only the trace's heartbeat events have this field. */
+    /** A periodic trace event that reports how many packets were skipped so far. Packet events lack this field. */
     public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {
@@ -138,9 +138,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /**
-     * Streams traced packets to the client. Stops if the traced proxy is removed, as its ID is then no longer valid.
-     */
+    /** Streams traced packets to the client. Stops if the traced proxy is removed, because its ID becomes invalid. */
     private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();

@@ -124,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices that wait to be sent. Route changes are sent first, because a route change can cause a notice. */
+        /** Notices wait here until all route changes are sent, so that clients see a cause before its effect. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {
@@ -193,7 +193,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a condition that stays true until {@link #disconnectAll} or {@link #close} ends the open streams. */
+    /** Returns a stream's loop condition. It turns false at the next {@link #disconnectAll} or {@link #close}. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
  *
- * <p>A rebalance steers new connections to the underloaded targets. If the caller stops reading the response but stays
- * connected, this steering can continue for 30 s, until the request times out.
+ * <p>If the HTTP client hangs without disconnecting, the request times out after 30 s. Until then, the rebalance keeps
+ * sending new connections to the underloaded targets.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Check that the caller is still connected before resetting more connections. After a disconnect, the first
-            // TCP write still succeeds, so it takes this extra write to get the error in time.
+            // Send a keepalive, so that no more connections are reset if the caller has disconnected. Sending the
+            // progress event is not enough, because only the second write after a disconnect fails.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

@@ -27,8 +27,8 @@ public record RevisionRoutes(ManagedNode node) {
     /**
      * One configuration revision.
      *
-     * @param state "running", "refused", "earlier", "lost" or "aside". A "lost" revision was discarded after a network
-     *     partition. It is shown as "aside" if the loss is harmless or an operator has acknowledged it
+     * @param state "running", "refused", "earlier", "lost" (discarded after a network partition), or "aside" (also
+     *     discarded, but the loss is harmless or an operator has acknowledged it)
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -36,7 +36,7 @@ public record RevisionRoutes(ManagedNode node) {
     /** @param confirmSec the seconds left to confirm the newest revision before it is rolled back automatically */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists the contents of the allow and deny lists, as EDN comment lines to include in a backup */
+    /** @param lists the allow and deny lists, encoded as EDN comments so that a backup file can include them */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(

@@ -142,7 +142,7 @@ public record Route(
         return returns(new Shape.Events(Shape.of(event)), stream);
     }
 
-    /** Wraps the current handler, so that it first reserves heap for a response that lists all targets. */
+    /** Returns a copy of this route that reserves heap for each request: enough to list all targets. */
     Route withRowMemory() {
         return returns(response, call -> {
             call.reserve().forAllTargets();

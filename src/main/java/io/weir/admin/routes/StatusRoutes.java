@@ -155,7 +155,7 @@ public final class StatusRoutes {
         }
     }
 
-    /** @param why the reason why the prefix is not announced; empty if it is announced */
+    /** @param why explains why BGP does not announce the prefix; empty for an announced prefix */
     public record SourceAnnouncementView(String prefix, boolean announced, String why) {
         static SourceAnnouncementView of(BgpStatus.Source source) {
             String reason = source.withheld().orElse("");
@@ -240,7 +240,7 @@ public final class StatusRoutes {
                 RevisionRoutes.running(node));
     }
 
-    /** Lists host settings that block traffic. Results are cached for up to 30 s, except for IP forwarding. */
+    /** Lists host settings that block traffic. The IP forwarding result is current; others may be up to 30 s old. */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()
                 .map(Ongoing::outage)

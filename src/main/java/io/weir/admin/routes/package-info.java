@@ -1,5 +1,5 @@
 /**
- * The operations of the admin API, with one class per topic. A route declares its method, path, parameters and bodies
- * once, for both the server and the OpenAPI document. API keys and the listener are handled elsewhere.
+ * The HTTP routes of the admin API, with one class per topic. The server and the OpenAPI document are both built from
+ * these route declarations. This package does not handle API keys or the listening socket.
  */
 package io.weir.admin.routes;

@@ -26,7 +26,8 @@ final class KeyGuesses {
     private static final int PER_SECOND = 1;
 
     /**
-     * Bounds the memory for tracking wrong keys. An attacker with more IP addresses than this can evade the lockout.
+     * Wrong API keys are counted for at most this many client addresses, to limit memory use. An attacker who has more
+     * addresses can evade the lockout.
      */
     private static final int MAX_TRACKED_ADDRESSES = 4096;
 

@@ -62,14 +62,14 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * The JSON form of a {@link ClusterNode}.
+     * One cluster member, as shown by the local node's admin API. See {@link ClusterNode}.
      *
-     * @param name the node's configured id, or else its host name. Duplicate host names get a unique suffix
-     * @param self whether the listed node is the node that answers the request
-     * @param inSync whether this node has received the listed node's target states and connections
-     * @param shadows the number of the listed node's connections that are replicated to this node
-     * @param peerRoles the peer's distinct VRRP roles, such as {@code master}. Empty for this node and for peers that
-     *     are not alive. Also empty if the peer has no VRRP, or its Weir version does not report roles
+     * @param name the member's configured id, or else its host name. Duplicate host names get a unique suffix
+     * @param self whether the member is the local node
+     * @param inSync whether the local node has received the member's target states and connections
+     * @param shadows how many of the member's connections are replicated to the local node
+     * @param peerRoles a live peer's distinct VRRP roles, such as {@code master}. Empty for all other members, and if
+     *     the peer has no VRRP or is too old to report roles
      */
     public record ClusterNodeView(
             String name,

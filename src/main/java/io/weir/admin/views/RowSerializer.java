@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Writes a record in Jackson's default format. Avoids reflection, which is fast only with the C2 compiler. */
+/** Writes a record as Jackson would, but without reflection. Reflection is slow without the C2 JIT compiler. */
 public final class RowSerializer extends JsonSerializer<RowSerializer.Row> {
 
     /** A record that is serialized without reflection. Add each implementation to {@code RowSerializerTest}. */

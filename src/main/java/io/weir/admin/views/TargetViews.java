@@ -126,7 +126,7 @@ public final class TargetViews {
         RECOVERING
     }
 
-    /** The health and weights of a proxy's targets, as parallel lists. Default targets come before route targets. */
+    /** A proxy's targets and weights. All three lists have the same order: default targets, then route targets. */
     public record HealthView(
             String proxyName,
             List<TargetHealthView> targets,

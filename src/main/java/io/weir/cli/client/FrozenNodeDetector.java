@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.function.Predicate;
 
 /**
- * Detects a frozen node by probing it while a request is pending. A frozen node's kernel still accepts connections, so
- * the request would hang. A short timeout would not work, because some requests take a minute.
+ * Checks that a node still responds while a request is pending. A request to a frozen node would hang, because the
+ * kernel still accepts the connection. A short request timeout is no solution, because some requests take a minute.
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

@@ -85,12 +85,12 @@ public record NodeAddress(
     }
 
     /**
-     * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
-     * still be able to reach the running node.
+     * Finds the node that uses a configuration file. An invalid file causes only a warning, so that the operator can
+     * still reach the running node.
      *
-     * @param isExplicit whether the user also gave a URL
-     * @throws CommandFailure if the path is probably mistyped: the file does not exist, no node was started with it,
-     *     and no URL was given. Continuing could send the command to the wrong node
+     * @param isExplicit whether the user also gave the node's URL
+     * @throws CommandFailure if the file does not exist, because a mistyped path could select the wrong node. Not
+     *     thrown if the user gave a URL, or if a node was started with this path
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {

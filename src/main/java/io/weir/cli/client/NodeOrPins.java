@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a command that calls a node's admin API, or else reads the pinned BPF maps directly. */
+/** The options of commands that can use either the admin API or the pinned BPF maps. */
 public final class NodeOrPins extends NodeOptions {
 
     @Option(
@@ -20,7 +20,7 @@ public final class NodeOrPins extends NodeOptions {
             description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
-    /** True if the command validates the file given with -c. That file need not belong to the running node. */
+    /** True if the command validates a configuration file. The file then need not match --pin-path. */
     private boolean checksFile;
 
     public void config(FileArgument argument) {

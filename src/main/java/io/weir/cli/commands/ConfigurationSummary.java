@@ -40,7 +40,7 @@ final class ConfigurationSummary {
     }
 
     static List<String> warnings(Desired desired) {
-        // A file is missing if the kernel does not support its address family.
+        // On a kernel without IPv6, the IPv6 sysctl is missing and reads as "". Treat that like "0".
         boolean forwards = FORWARDING.stream().map(KernelFile::text).anyMatch(value -> !value.matches("0?"));
         return desired.proxies().stream()
                 .filter(proxy -> forwards && isWildcard(proxy.listen()))

@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. If listing fails after some rows were printed, throws a fatal error (FAILED). Otherwise
-     * the caller might retry with the BPF flow table, and print those rows twice.
+     * Prints the connections. After an error, the caller may start again and read the BPF flow table. That would repeat
+     * any rows already printed, so errors after the first row are made fatal (FAILED).
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

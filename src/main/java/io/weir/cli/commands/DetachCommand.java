@@ -55,8 +55,8 @@ final class DetachCommand extends CliCommand {
     }
 
     /**
-     * Reads the pin path from a configuration file. Never uses the default path if the file has errors: the key {@code
-     * :pin-path} may be misspelled, and the default path may belong to another node.
+     * Reads the pin path from a configuration file. If the file has errors, fails instead of returning the default
+     * path. Otherwise a misspelled {@code :pin-path} could detach another node.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

@@ -102,7 +102,7 @@ final class DrainCommand extends NodeCommand {
         return ViewReader.list(drains, DrainView.class).stream().map(DrainView::status);
     }
 
-    /** Keeps only the selected proxy's drains. The API returns the target's drains in all proxies. */
+    /** Keeps only the drains of the selected proxy, because the API returns those of all proxies. */
     private JsonNode filterByProxy(JsonNode drains) {
         return ViewReader.filter(drains, DrainView.class, drain -> proxy == null || proxy.equals(drain.proxyName()));
     }

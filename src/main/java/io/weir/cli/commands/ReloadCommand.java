@@ -97,10 +97,10 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** A node reloads only the file that it was started with. Warns if the -c file has a different configuration. */
+    /** Warns if the file given with -c differs from the running configuration. A node reloads only its own file. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // a pipe can be read only once, and it was already read to get the node's address
+            return; // skip a pipe: this command has already consumed it to find the node's address
         }
         Desired read = services().load(file).desired();
         // Ignore a difference in stats-enabled, because the node's option --stats overrides that setting.

@@ -287,8 +287,8 @@ final class SetupCommand extends CliCommand {
     }
 
     /**
-     * Builds this host's setup by reusing the {@code weir setup} options of the node that invited it. Returns empty for
-     * a VRRP cluster of more than two nodes, where the operator must configure keepalived manually.
+     * Builds the setup of a joining node from the {@code weir setup} options of an existing node. Returns empty if the
+     * cluster uses VRRP and has more than two nodes. The operator must then configure keepalived.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that replaces the whole configuration, once all nodes have validated it and the user has confirmed. */
+/** A command that replaces the whole configuration. It first validates it on all nodes and asks the user. */
 abstract class TextCommand extends NodeCommand {
 
     /**
@@ -34,7 +34,7 @@ abstract class TextCommand extends NodeCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /** Finds control characters in EDN text (group 1). The first two alternatives skip strings and comments. */
+    /** Group 1 matches a control character that is outside EDN strings and comments. */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -51,8 +51,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a backup of a revision's configuration and access lists, as EDN. Replaces control characters between
-     * tokens with spaces. Otherwise the CLI would print them as escape sequences, which are syntax errors there.
+     * Returns a revision's configuration and access lists as EDN, for a backup. The CLI escapes control characters when
+     * it prints, and an escape between two tokens is invalid EDN. So such characters are replaced with spaces.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK
@@ -66,10 +66,9 @@ abstract class TextCommand extends NodeCommand {
     }
 
     /**
-     * Applies the configuration in the file. Returns true if it was applied, or if it would change nothing.
+     * Applies the configuration in the file. Returns true if it was applied or is already in effect.
      *
-     * @param isRestore whether to apply the file even if the cluster's configuration has changed since the file was
-     *     downloaded
+     * @param isRestore true to overwrite any changes that were made in the cluster after the file was downloaded
      */
     final boolean apply(Path file, String name, boolean isRestore) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));

@@ -133,10 +133,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // For direct server return (DSR), print the chosen target. A DSR packet is recognized by its unchanged
-        // addresses. Exclude two other cases in which the addresses do not change:
-        // - Fragmentation: Weir translates the fragments, not the original packet.
-        // - ICMP errors: they may be going to the client, not to the target.
+        // Direct server return leaves a packet's addresses unchanged, so print the target instead. Skip ICMP errors,
+        // which may be going to the client. Also skip packets that Weir fragments: they look unchanged in any mode,
+        // because only their fragments are translated.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -26,10 +26,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The client of the demo. Each line of its output is {@code NAME COUNT}, or the progress of a download. */
+/** The demo's client. It prints the number of answers per server ({@code NAME COUNT}), or a download's progress. */
 public final class DemoClient {
 
-    /** The number is kept low, so that the demo works on a host with two cores. */
+    /** Low enough for the demo to run on a host with two cores. */
     private static final int PARALLEL_CONNECTIONS = 8;
 
     private static final int TIMEOUT_MS = 5000;

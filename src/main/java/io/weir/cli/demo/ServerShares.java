@@ -8,10 +8,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The number of connections that each server answered, with the expected weights.
+ * The actual and the expected distribution of connections over the servers.
  *
- * @param counts the number of connections by server name, including zeros
- * @param weights the expected percentage by server name
+ * @param counts the number of connections that each server answered, which may be 0
+ * @param weights the percentage that each server should get
  */
 record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 

@@ -21,11 +21,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A target of a proxy. The two endpoints differ only if the target has no configured port.
+ * A target that {@code weir doctor} tests.
  *
  * @param configured the target as configured; this is its ID in the admin API
- * @param endpoint where {@code weir doctor} connects. The port defaults to the health check port, then to the listener
- *     port
+ * @param endpoint the address and port to connect to. A target without a port uses the health check's port, or else the
+ *     listener's port
  */
 record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
 

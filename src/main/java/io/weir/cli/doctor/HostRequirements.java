@@ -74,7 +74,7 @@ public final class HostRequirements {
                 .toList();
     }
 
-    /** Lists what would keep Weir from starting, except problems that depend on the user or the working directory. */
+    /** Returns the errors that would stop Weir from starting, whatever its user and working directory. */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = listeningInterfaces(desired).distinct().toList();

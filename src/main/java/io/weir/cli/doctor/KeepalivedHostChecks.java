@@ -25,16 +25,14 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches a command that executes a script in /usr/libexec/keepalived. Under SELinux, a keepalived script must be
-     * in that directory to read the BPF file system.
-     *
-     * <p>The script must be started with exec. So "sh -c SCRIPT" matches, but "sh SCRIPT" does not.
+     * Matches the keepalived script commands that SELinux allows to read the BPF file system. The script must be in
+     * /usr/libexec/keepalived, and must be executed directly. So "sh -c SCRIPT" matches, but "sh SCRIPT" does not.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Reports each Weir script that is used in keepalived.conf but is missing. Only Weir's packages install them. */
+    /** Reports Weir scripts that keepalived.conf needs but this host lacks. Only Weir's packages install them. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a standalone node would lose a VIP when NetworkManager activates or reapplies the interface's profile.
- * Weir's NetworkManager dispatcher script restores a VIP only if /etc/weir/addresses lists it.
+ * Warns if NetworkManager would remove a standalone node's VIP when it activates or reapplies a profile. A VIP is safe
+ * if it is in the profile, or if Weir's dispatcher script restores it from /etc/weir/addresses.
  *
  * @param root the root of the file system
  * @param indices looks up an interface's index by name

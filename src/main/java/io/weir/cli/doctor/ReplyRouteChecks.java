@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Checks that BGP announces the source NAT prefixes to the right routers. The targets' replies arrive through these
- * routers, so each router must be on the interface that leads to the targets.
+ * Checks that BGP announces the source NAT prefixes only to routers on the target-facing interface. Otherwise the
+ * targets' replies could arrive on the wrong interface.
  */
 record ReplyRouteChecks(Desired desired, Network network) {
 

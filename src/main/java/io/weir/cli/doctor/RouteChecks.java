@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Checks that backends route their replies through this host on the way back to clients.
+ * Checks that each backend's route to the clients goes through this host.
  *
  * @param unreachable called for each backend that does not answer ARP or neighbour discovery
  */
@@ -127,8 +127,8 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
     }
 
     /**
-     * Whether a backend's reply arrived where Weir can translate it. The interface that leads to the backend always
-     * works. Another interface works only if the proxy does not listen on it.
+     * Whether Weir can translate a backend's reply. The reply must arrive on the interface that leads to the backend,
+     * or on an interface where the proxy does not listen.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();

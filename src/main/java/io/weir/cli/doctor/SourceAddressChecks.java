@@ -30,7 +30,7 @@ import java.util.Set;
  */
 final class SourceAddressChecks {
 
-    /** The test socket must avoid Weir's listener ports. It tries up to this many ephemeral ports. */
+    /** The maximum number of attempts to get an ephemeral port that is not one of Weir's listener ports. */
     private static final int PORT_ATTEMPTS = 32;
 
     private final Desired desired;
@@ -69,9 +69,9 @@ final class SourceAddressChecks {
     }
 
     /**
-     * Whether replies to this source address can reach this host. The kernel must treat the address as local; for IPv6,
-     * it does so only after duplicate address detection. If an {@code :address-hook} command is configured, that
-     * command must also have routed the address to this host.
+     * Whether replies to this source address can reach this host. First, the address must be local. (An IPv6 address
+     * becomes local only after duplicate address detection.) Second, the {@code :address-hook} command, if any, must
+     * have routed the address to this host.
      */
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();

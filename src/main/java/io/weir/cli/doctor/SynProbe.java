@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A TCP SYN from a simulated client, which tests a backend's return route. Any reply will do, so the probe also works
- * for a UDP backend: its closed TCP port replies with an RST.
+ * A TCP SYN from a simulated client, which tests a backend's return route. An RST from a closed port counts as a reply
+ * too, so the probe also works for UDP backends.
  *
  * @param port the client's port, which identifies the reply
  */
@@ -28,8 +28,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     private static final Duration ROUND = Duration.ofMillis(500);
 
     /**
-     * Whether the packet is the backend's reply to this probe. The reply must be addressed to the client. A reply to a
-     * NAT address does not count, because it does not test the backend's route to the client.
+     * Whether the packet is the backend's reply to this probe. Ignores replies to a NAT address, because the probe must
+     * test the backend's route to the client's own address.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

@@ -48,7 +48,7 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /** Creates a warning for one unhealthy target. DataPathChecks handles the worse case that no target is usable. */
+    /** One unhealthy target is only a warning. If no target is usable, DataPathChecks reports that separately. */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

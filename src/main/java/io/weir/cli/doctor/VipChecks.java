@@ -42,7 +42,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Wait 1.2 s for an ARP reply, so that the kernel has time to retry once. */
+    /** How many times to poll for an ARP reply. 12 polls take 1.2 s, enough for the kernel to retry once. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -61,8 +61,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Check whether systemd-networkd would remove the VIP. If a VRRP notify FIFO is configured, leave this
-                // check to keepalived().
+                // Check whether systemd-networkd would remove the VIP. On a host with a VRRP notify FIFO, the method
+                // keepalived() already checks this.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -181,7 +181,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /** Checks keepalived.conf when Weir has no notify FIFO configured, as is common after a manual migration. */
+    /** Checks keepalived.conf if :vrrp-notify-fifo is not set. Manual migrations to Weir often omit that setting. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());

@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // If a node is running, acquire() fails and tells the user to stop the node. But the user must move the
-            // VIPs away first, so report the VIPs before that.
+            // Check for VIPs before taking the lock. If a node is running, acquire() fails with the advice to stop it.
+            // That advice is premature while this host still has the VIPs.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -265,7 +265,7 @@ public final class LocalServices implements CommandServices {
         });
     }
 
-    /** Adds the configuration file's line numbers to errors about unresolved host names. */
+    /** Starts the node. If a host name does not resolve, the error names its line in the configuration file. */
     private static Node startNode(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());

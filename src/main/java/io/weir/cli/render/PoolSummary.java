@@ -26,7 +26,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                // An older node answers 404. The exception hides the status, so ask again with find() to check for 404.
+                // Older nodes lack this endpoint. The exception has no HTTP status, so use find() to detect a 404.
                 if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }

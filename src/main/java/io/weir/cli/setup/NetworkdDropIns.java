@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Plans to empty the drop-in files of any earlier setup, so that networkd stops adding the old addresses. */
+    /** Marks Weir's existing drop-in files to be emptied, so that networkd stops adding the old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);
@@ -62,7 +62,7 @@ final class NetworkdDropIns {
         interfaces.forEach(name -> append(name, "[Network]\nKeepConfiguration=yes\n"));
     }
 
-    /** Tells networkd to add addresses of the form {@code ADDRESS/BITS dev INTERFACE}. Not for use with keepalived. */
+    /** Makes networkd add these addresses ({@code ADDRESS/BITS dev INTERFACE}). Only for hosts without keepalived. */
     void add(List<String> addresses) {
         for (String line : addresses) {
             String[] words = line.split(" ", 3);

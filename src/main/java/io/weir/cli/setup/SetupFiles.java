@@ -165,7 +165,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** Whether Weir will run an imported configuration. A joining node runs the cluster's configuration instead. */
+    /** Whether Weir will run an imported configuration. False if this node joins a cluster, which has its own. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }
@@ -259,7 +259,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Returns a one-line message for each written file. */
+    /** Writes the files, and returns a one-line message about each. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
         SetupRecord record = new SetupRecord(etc, services);

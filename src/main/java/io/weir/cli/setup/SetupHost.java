@@ -135,7 +135,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Detects Debian's /etc/bird by its name and owner. Weir trusts it although it belongs to the user "bird". */
+    /** Whether this is Debian's /etc/bird. Weir trusts that directory, although the user "bird" owns it. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)

@@ -23,8 +23,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Prompts for the values that were not given as options of {@code weir setup}, until the setup is valid. After an
- * invalid answer the question is repeated, but an invalid option ends the command.
+ * Asks the user for the values that are missing from the {@code weir setup} command line. If an answer is invalid, it
+ * asks again. If a command-line option is invalid, the command fails.
  */
 public final class SetupQuestions {
 
@@ -133,7 +133,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Any of several answers may be wrong. Each time the same error recurs, ask for the next of them.
+            // We cannot tell which answer caused the error. While it persists, ask the related questions in turn.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -141,7 +141,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** The error message for an invalid setup. {@code parts} lists the user's answers that may have caused it. */
+    /** A setup error: the lines of its message, and the questions that the user may have answered incorrectly. */
     private record Refusal(List<String> lines, List<Part> parts) {}
 
     private void askForMissingOptions() {
@@ -163,8 +163,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether setup may prompt for a corrected value. This is allowed for values that were entered at a prompt. In an
-     * interactive run, it is also allowed for the auto-detected interface.
+     * Whether setup may ask the user to correct an invalid value. It may do so for answers typed at a prompt. In an
+     * interactive run, it may also ask about the auto-detected interface.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());

@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code weir setup --undo}, which restores the files and services listed in a {@link SetupRecord}.
- * keepalived and BIRD are stopped during the undo, so that a peer takes over the VIPs. The node's state files are
- * renamed, so that they do not override a later setup.
+ * Implements {@code weir setup --undo}. It restores the files and services listed in a {@link SetupRecord}. During the
+ * undo, it stops keepalived and BIRD to hand the VIPs to a peer. It also renames the node's state files, because old
+ * state would override the next setup.
  */
 public final class SetupUndo {
 
@@ -53,8 +53,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the state files that will be obsolete after the undo. If the restored configuration cannot be loaded, the
-     * stored revisions and services are kept, because they may still be needed.
+     * Finds the state files that the restored configuration does not need. If that configuration cannot be loaded,
+     * assumes that it needs the stored revisions and proxy state.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // The undo keeps a keepalived.conf that setup did not write. keepalived may then give the VIPs to this host
-        // although nothing serves them, because its "weir-ready" check passes even without proxies.
+        // The undo leaves the operator's own keepalived.conf in place. Its "weir-ready" check passes even if Weir has
+        // no proxies. So this host could take the VIPs without serving them.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -165,10 +165,10 @@ public final class SetupUndo {
     }
 
     /**
-     * Runs all steps of the undo. Continues after a failed command, so that the host is not left half restored.
+     * Undoes the setup. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands whether to also run commands and rename the state files. Pass false if the configuration is
-     *     outside /etc, because no service uses it there
+     * @param runsCommands false to only restore the configuration files, without running commands or renaming state
+     *     files. Use false for files outside /etc, which no service reads
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
@@ -199,8 +199,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file by renaming its backup, which keeps the owner and permissions. A rename is also safe from symlink
-     * attacks by BIRD's unprivileged user.
+     * Restores a file by renaming its backup. Unlike copying, renaming keeps the owner and permissions, and follows no
+     * symlink. The BIRD daemon's unprivileged user could have replaced BIRD's configuration file with a symlink.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

@@ -123,7 +123,7 @@ final class CheckAssignment {
         if (check == null) {
             return 0;
         }
-        // A slow check can last several intervals. Compute how many, from its timeout.
+        // The number of intervals that one check can take before it times out.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());

@@ -59,9 +59,9 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts this node's drains and other operator decisions to facts for its peers. The facts get the oldest
-     * possible timestamp, so any change on a peer wins. For example, a peer may have cancelled a drain while this node
-     * was down.
+     * Prepares this node's drains and other operator decisions for sending to its peers. They may be outdated: for
+     * example, a peer may have cancelled a drain while this node was down. So they get the oldest possible timestamp,
+     * which lets any change on a peer override them.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime oldest = new HybridTime(0, 0, self);

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 /**
  * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes.
  *
- * <p>If a peer dies or leaves, its last count stays in use until other nodes have taken over its flows, plus a grace
- * period. Its connections stay open, but no other node counts them before the takeover.
+ * <p>When a peer dies or leaves, its connections stay open, but nobody reports them. This class therefore keeps the
+ * peer's last count until shortly after other nodes have taken the connections over.
  *
  * <p>A connection is counted twice under asymmetric routing, and for a few seconds after a failover.
  */
@@ -31,7 +31,7 @@ public final class DrainWait {
     /** After a peer dies, a drain waits at least this long, so that other nodes can take over the peer's flows. */
     static final long MIN_HOLD_MS = 10_000;
 
-    /** The open connections during one drain of a target. The drain is identified by its start time. */
+    /** Each node's number of open connections to a draining target. {@code drain} is the drain's start time. */
     private static final class Counts {
         private final HybridTime drain;
         private final Map<NodeId, Long> peers = new TreeMap<>();
@@ -51,7 +51,7 @@ public final class DrainWait {
     /** For each live peer, whether it takes part in cluster-wide drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
-    /** A drain still waits for the connections of a peer that died or left. This maps each such peer to a deadline. */
+    /** For each peer that died or left, the time until which drains keep waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
 
     private Set<NodeId> participants = Set.of();
@@ -74,8 +74,8 @@ public final class DrainWait {
     }
 
     /**
-     * Sets how often connections are counted. After a peer dies, a drain waits at least two such intervals, so that the
-     * counts include the flows taken over from the peer.
+     * Makes drains wait for two connection-counting intervals or more after a peer dies. By then, the counts include
+     * the connections that other nodes took over from the dead peer.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -85,7 +85,7 @@ public final class DrainWait {
         hasUnclaimedFlows = held;
     }
 
-    /** Restores the drains after a restart. No drain completes until these peers rejoin or a timeout expires. */
+    /** Restores the drains after a restart. Each drain waits, with a timeout, for the given peers to rejoin. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -96,7 +96,7 @@ public final class DrainWait {
         }
     }
 
-    /** A new peer is assumed to take part in drains until it reports otherwise. */
+    /** Adds a peer. Drains now wait for its connections too, unless it reports that it does not share drains. */
     void up(NodeId id) {
         living.put(id, true);
         departed.remove(id);
@@ -115,8 +115,8 @@ public final class DrainWait {
     }
 
     /**
-     * Handles a peer's clean shutdown. Other nodes take over its flows only after {@link Replication#ABSENCE}, so a
-     * drain must wait that much longer.
+     * Handles a peer's clean shutdown. Drains keep waiting until other nodes have taken over the peer's flows. That
+     * takeover begins after a delay of {@link Replication#ABSENCE}.
      */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 
-    /** Passes the cluster-wide state of configured targets, such as health, to the engine. Duplicates are possible. */
+    /** Passes the targets' cluster-wide state, such as health, to the engine. The same state may be passed twice. */
     void learned(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** After health sharing is enabled, this node waits at least this long, and then resends its failed checks. */
+    /** Peers need time to learn that health sharing was enabled here. Failed checks are resent after this delay. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -77,8 +77,8 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the target state that was saved before a restart. Newer changes on peers override this state. Call this
-     * method first; the state takes effect at the first call of {@link #configured}.
+     * Restores the saved target state after a restart. Call this before any other method. The state takes effect when
+     * {@link #configured} is first called. If a peer has newer state, the peer's state wins.
      *
      * @param draining the peers that unfinished drains must wait for
      */
@@ -125,7 +125,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(current); // apply the cluster-wide state locally; it may overrule this node's decisions
+        learned(current); // apply the cluster's state, which may differ from what this node decided
     }
 
     /** Shares the operator's health overrides with the peers. An empty Optional removes a target's override. */
@@ -140,7 +140,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // apply them locally too, or an older update that is still queued could undo them
+        learned(facts); // apply the overrides locally too, or an older queued update could undo them
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -150,7 +150,7 @@ public final class FactExchange {
     /**
      * Sends an operator's decision to all nodes. The decision overrides the target's stored state and health checks.
      *
-     * @return false if this kind of state is not shared, or if the store has no room for another unconfigured target
+     * @return false if this kind of state is not shared, or if the target is not configured and the store is full
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -179,8 +179,8 @@ public final class FactExchange {
     }
 
     /**
-     * Selects the target state to share with peers, such as health or drains. Disabling a category discards its shared
-     * state.
+     * Sets which kinds of target state this node shares with its peers, such as health or drains. If a kind is turned
+     * off, its shared state is discarded.
      *
      * @param own supplies this node's target state. It is called after sharing starts, so that no change is missed
      */
@@ -277,8 +277,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Health sharing was just enabled on this node. Send the failed checks again, because peers ignore them
-            // until they learn of the new setting.
+            // This node has just enabled health sharing. The peers ignored its reports of failed checks until they
+            // learned of that change, so send the reports again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

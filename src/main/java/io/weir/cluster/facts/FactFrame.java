@@ -28,18 +28,18 @@ sealed interface FactFrame {
     /**
      * A target's health, circuit or drain state. It expires some time after all nodes have removed the target.
      *
-     * @param ageMs the time since any node last had the target configured; 0 if the sender still has it
+     * @param ageMs how long ago the target was last seen in a node's configuration; 0 if it is in the sender's
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
-     * Starts a synchronization of target state.
+     * Asks a peer to synchronize the state of the targets, such as their health and drains.
      *
      * @param kinds the kinds of state that the sender shares
-     * @param checks a hash of the sender's health check configuration; 0 if the sender runs all checks itself. Nodes
-     *     with equal hashes divide the checks among themselves
-     * @param unconfirmed the entries that will soon expire on the sender. If the receiver has an entry's target
-     *     configured, it replies with that entry to keep it from expiring
+     * @param checks a hash of the sender's health check configuration. Nodes with the same hash share the work of
+     *     checking. 0 means that the sender runs all checks itself
+     * @param unconfirmed state entries that the sender will soon delete. The peer refreshes an entry by sending it
+     *     back, if the peer still uses the target
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -60,12 +60,12 @@ sealed interface FactFrame {
     /**
      * Ends the response to a synchronization request ({@link Digest}).
      *
-     * @param checks the hash of the requester's health check configuration, copied from the request. If that
-     *     configuration has changed in the meantime, the requester must send a new request
+     * @param checks echoes the request's hash of the health check configuration. The requester sends a new request if
+     *     this hash is out of date
      */
     record Done(long checks) implements FactFrame {}
 
-    /** Reports the health checks on which the sender disagrees with the cluster. */
+    /** Carries the sender's health check results that contradict the cluster's shared health state. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     record Counts(List<Count> counts) implements FactFrame {}

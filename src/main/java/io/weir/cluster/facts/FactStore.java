@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores facts: the health, circuit breaker and drain state of targets, which the nodes share. Targets that only peers
- * have configured are included.
+ * Stores the target state that the nodes share: health, circuit breakers and drains. Each item is called a fact. The
+ * store also holds facts about targets that are configured only on peers.
  *
- * <p>A fact expires once its target is missing from all known configurations. Nodes stop sending the fact after 6
- * synchronization intervals ({@code :push-pull-interval-ms}), and delete it after 12, when no peer sends it any more.
- * So a drained target is still drained if it is added again within 12 intervals.
+ * <p>When a target is removed from all nodes, its facts expire in two steps. After 6 sync intervals ({@code
+ * :push-pull-interval-ms}), the nodes stop sending them, so that deleted facts cannot come back. After 12 intervals,
+ * the nodes delete them. A target that is added again before then keeps its state, such as a drain.
  */
 final class FactStore {
 
@@ -58,7 +58,7 @@ final class FactStore {
 
     long noRoom;
 
-    /** @param interval the time between two synchronizations with a peer; expiry times are multiples of it */
+    /** @param interval how often this node synchronizes with a peer. An entry is stale after 6 intervals */
     FactStore(Duration interval) {
         this.interval = interval.toMillis();
     }
@@ -138,7 +138,7 @@ final class FactStore {
         }
     }
 
-    /** Lists the entries that expire soon. A peer can renew one by confirming that its target is configured. */
+    /** Lists the entries that are about to expire. An entry is renewed if a peer still has its target configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

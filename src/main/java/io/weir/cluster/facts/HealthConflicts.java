@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds targets that pass their health check on one node but fail it on another. This does not affect weights. While a
- * node disagrees with the cluster about a target's health, it sends its own result to its peers every second. The peers
- * forget that result when the messages stop.
+ * Reports targets that pass their health check on one node but fail it on another. The reports never change a weight. A
+ * node that disagrees with the cluster sends its own check result to its peers every second. The peers forget the
+ * result when these messages stop.
  */
 final class HealthConflicts {
 

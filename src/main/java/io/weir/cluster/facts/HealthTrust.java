@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 /**
  * Decides which health reports this node trusts. An operator's reports are always trusted.
  *
- * <p>A peer that dies or stops checking a target will never report the target's recovery. So its "unhealthy" report is
- * no longer trusted, and any node that finds the target healthy may replace it.
+ * <p>A peer's "unhealthy" report is trusted only while that peer is alive and checks the target. Otherwise the peer
+ * would never report a recovery, so any node that finds the target healthy may replace the report.
  *
- * <p>Older Weir versions lack this rule and always accept the latest check result. They also notify their peers when a
- * failed check opens a circuit breaker.
+ * <p>Peers with an older Weir version differ in two ways: they always accept the latest check result, and they announce
+ * circuit breakers that were opened by failed checks.
  */
 final class HealthTrust {
 
@@ -58,7 +58,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops using health data from peers: drops their manual overrides, and checks the targets again locally. */
+    /** Stops using the peers' health data. Removes overrides that were set on peers, and rechecks targets locally. */
     void stopSharing() {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);

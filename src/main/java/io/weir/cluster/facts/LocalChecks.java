@@ -13,6 +13,6 @@ public interface LocalChecks {
     /** Checks these targets now, because the peers' reports on their health are no longer valid. */
     default void checkAnew(Set<ProxyTarget> targets) {}
 
-    /** Makes this node skip the health checks of these targets. Each target maps to the peers that check it. */
+    /** Stops checking these targets locally, because the given peers check them. */
     default void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
 }

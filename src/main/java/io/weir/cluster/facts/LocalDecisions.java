@@ -53,10 +53,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Builds the update that tells peers about a local change, such as a drain. Empty if no update is needed.
+     * Converts a local change, such as a drain, to an update for the peers. Returns empty if they need no update.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to announce a healthy target that has no cluster-wide state yet
+     * @param reportsHealthy whether to report a passed health check even if {@code current} is empty
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -66,7 +66,7 @@ final class LocalDecisions {
             long wall) {
         if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
             ownChecks.put(checked.target(), checked);
-            // The first "healthy" report is provisional, so a peer whose own check has failed will override it.
+            // Mark the first "healthy" result as provisional, so that a peer's failed check can override it.
             return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wall))) : Optional.empty();
         }
         SharedFact known = current.orElse(null);
@@ -87,8 +87,8 @@ final class LocalDecisions {
     /**
      * Stores a check result, and returns whether to send it to the peers.
      *
-     * <p>To overrule a trusted "unhealthy" report, this node must see the target recover: a check fails, and the next
-     * one passes. Passing the first check after startup is not enough.
+     * <p>If the cluster has a trusted "unhealthy" report, a passed check is sent only if this node's previous check
+     * failed. So a newly started node cannot overrule the report with its first check.
      *
      * @param failure the cluster's "unhealthy" report on the target, or null
      */
@@ -163,8 +163,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Discards this node's outdated "healthy" results for the given targets. Returns the targets that had such a
-     * result.
+     * Discards this node's "healthy" check results for targets that were reported as failed. Returns the targets whose
+     * results were discarded.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
@@ -174,7 +174,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed checks for targets that a peer has provisionally reported as healthy. */
+    /** Returns this node's failed health checks that override a peer's unverified "healthy" report. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -1,8 +1,8 @@
 /**
- * Shares the health, circuit and drain state of targets between the nodes of a cluster. Each such value is called a
- * fact. The classes are state machines without threads or sockets. They receive the time, frames and membership
- * changes, and emit frames and events. The package depends on the model, the policies and the engine's events. It also
- * uses {@code io.weir.flow} to parse frames and to get the timeout for absent nodes.
+ * Shares the targets' health, circuit breaker and drain states ("facts") between the nodes of a cluster. The classes
+ * are state machines without threads or sockets. Their inputs are frames, membership changes and the current time.
+ * Their outputs are frames and events. They depend on the model, the policies, the engine's events and {@code
+ * io.weir.flow} (for frame parsing and the timeout for absent nodes).
  */
 @org.jspecify.annotations.NullMarked
 package io.weir.cluster.facts;

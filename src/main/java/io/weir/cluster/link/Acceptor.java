@@ -140,8 +140,8 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // Check the session again, because the cluster's keys may have changed during the handshake. A key change
-        // closes only the connections that were already in the map.
+        // The cluster's keys may have changed during the handshake. This connection was not in the map yet, so the key
+        // change could not close it. Check it now.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }
@@ -162,7 +162,7 @@ final class Acceptor implements AutoCloseable {
         return connections.values().stream().map(AcceptedConnection::session);
     }
 
-    /** Waits for the accepting thread, so that the port is free on return. */
+    /** Closes all sockets. Also joins the accept thread, because the port may stay in use until that thread ends. */
     @Override
     public void close() {
         Dialer.closeQuietly(server);

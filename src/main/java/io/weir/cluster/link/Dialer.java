@@ -59,8 +59,8 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            // A truncated handshake does not count as a refusal, because the peer may just be stopping or overloaded.
-            // requireIntendedPeer() has already counted a wrong node.
+            // Do not count TRUNCATED, because the peer may just be stopping or overloaded. Do not count WRONG_NODE,
+            // because requireIntendedPeer() has already counted it.
             if (refused.refusal() != LinkRefusal.TRUNCATED && refused.refusal() != LinkRefusal.WRONG_NODE) {
                 context.refusals().add(refused.refusal(), "the node at " + address);
             }

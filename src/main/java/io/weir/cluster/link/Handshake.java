@@ -8,23 +8,23 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The handshake between the node that opens a connection (caller) and the node that accepts it (called):
+ * The handshake that starts a connection between two nodes:
  *
  * <pre>
- * caller    {@link Hello}: kind, ids of its keys, a nonce            in the clear
- * called    {@link Reply}: id of the chosen key, a nonce             in the clear
- *           {@link KeyExchange}, in both directions                  authenticated
- * called    {@link Identity}                                         encrypted
- * caller    {@link Identity}                                         encrypted, like all later frames
+ * connecting node sends    {@link Hello}: link kind, key ids, nonce    unencrypted
+ * accepting node sends     {@link Reply}: chosen key id, nonce         unencrypted
+ * both nodes run           {@link KeyExchange}                         authenticated
+ * accepting node sends     {@link Identity}                            encrypted
+ * connecting node sends    {@link Identity}                            encrypted, like all later frames
  * </pre>
  *
- * <p>Each direction has its own session key. HKDF derives these keys from two inputs: the cluster key, and the secret
- * that the key exchange produced. The salt is the hash of all unencrypted messages. A valid frame therefore proves that
- * its sender has the cluster key and saw the same handshake. A session cannot be replayed or reflected, and nobody can
- * force another key or an older version.
+ * <p>HKDF derives one session key per direction from the cluster key and the result of the key exchange. The
+ * salt is the hash of all unencrypted messages. So a valid frame proves that its sender has the cluster key and
+ * saw the same handshake. An attacker cannot replay or reflect a session, or force another key or an older
+ * version.
  *
- * <p>Protocol version 1 has no key exchange, so anyone who obtains the cluster key can decrypt recorded sessions. If
- * the cluster has no key, nothing is encrypted.
+ * <p>Protocol version 1 has no key exchange, so anyone who obtains the cluster key can decrypt recorded
+ * sessions. If the cluster has no key, nothing is encrypted.
  */
 record Handshake(
         Identity self,
@@ -36,7 +36,7 @@ record Handshake(
     /** The size limit for a peer's identity message. It is low, because the peer may not be authenticated yet. */
     private static final int MAX_IDENTITY_BYTES = 1024;
 
-    /** Takes the peer's identity and returns this node's identity. Throws if the wrong peer was reached. */
+    /** Supplies the identity that this node sends to a peer. Throws if the peer is not the expected node. */
     interface Introduction {
         Identity to(Identity answering) throws IOException;
     }
@@ -68,7 +68,7 @@ record Handshake(
         EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
         Identity peer = identity(reader.next(MAX_IDENTITY_BYTES));
-        Identity own = introduction.to(peer); // throws before a wrong node can receive this node's identity
+        Identity own = introduction.to(peer); // throws for an unexpected peer, which must not learn our identity
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, own.bytes()));
         return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
     }
@@ -106,7 +106,7 @@ record Handshake(
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
+        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller authenticated, and then hung up
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);

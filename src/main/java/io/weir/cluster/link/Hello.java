@@ -9,13 +9,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The first message on a connection, sent unencrypted by the node that connects. Its fields are {@code WEIR} (4 bytes),
- * the constant 1 (1 byte), the link kind (1 byte), the number of keys (1 byte), a nonce (32 bytes), and the key ids in
- * order of preference (8 bytes each). Without keys, the rest of the connection is unencrypted too.
+ * The connecting node's first message. It is unencrypted. If it offers no keys, so is the whole connection.
  *
- * <p>The protocol version is hidden in the nonce, because nodes of version 1 reject any change to the format. The nonce
- * ends with the text {@code version} and the version number (1 byte). The other node answers with the newest version
- * that both nodes support.
+ * <pre>"WEIR" | 0x01 | link kind (1 byte) | key count (1) | nonce (32) | key ids (8 each, preferred first)</pre>
+ *
+ * <p>Version 1 nodes reject any other format, so the nonce carries the protocol version. It ends with the text
+ * "version" and a one-byte number. The other node answers with the newest version that both support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 

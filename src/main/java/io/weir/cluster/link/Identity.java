@@ -20,13 +20,12 @@ import java.util.regex.Pattern;
 /**
  * A node's identity and capabilities, sent encrypted when two nodes connect.
  *
- * <p>{@link #bytes} defines the wire format, in which the capabilities are bits of two flag bytes. Older versions may
- * omit those bytes. Later versions may append fields, so trailing bytes are ignored.
+ * <p>{@link #bytes} defines the wire format. Two flag bytes hold the capabilities; older versions may omit them. The
+ * receiver ignores trailing bytes, so that later versions can add fields.
  *
  * @param boot a random id that changes whenever the node's process restarts
- * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
- * @param hostName the display name of a node with a generated id. A name that is unsafe for a log or a terminal is
- *     dropped
+ * @param age the node's uptime. A start time would be unreliable, because the hosts' clocks differ
+ * @param hostName the name to show if the node's id is auto-generated; empty if the name is unsafe to print
  * @param standing the node's readiness for a failover, at the time of the handshake
  */
 public record Identity(
@@ -107,8 +106,8 @@ public record Identity(
     }
 
     /**
-     * Whether the node accepts {@link LinkKind#CONFIG} links. These have no capability flag, but every Weir version
-     * with {@code PERSISTENCE} accepts them.
+     * Whether the node accepts {@link LinkKind#CONFIG} links. There is no capability flag for this feature, so test
+     * {@code PERSISTENCE} instead: every Weir version that sets that flag also accepts these links.
      */
     public boolean takesConfigLinks() {
         return has(Capability.PERSISTENCE);

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a new node fetch the cluster's keys with a one-time token. The token replaces the cluster key in the usual
- * handshake between nodes, which gives mutual authentication and forward secrecy. A token allows nothing else.
+ * Issues one-time tokens. A token lets a new node fetch the cluster's keys, and allows nothing else. The new node runs
+ * the normal handshake with the token as its key, which gives mutual authentication and forward secrecy.
  */
 public final class Invitations {
 

@@ -21,19 +21,19 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** Classifies the node that accepted an outgoing connection. Only {@code WANTED} keeps the connection open. */
+    /** Whether an outgoing connection reached the right node. It is closed unless the result is {@code WANTED}. */
     enum Answer {
         WANTED,
         /**
-         * A known cluster member answered, but not at its advertised address (for example, at a VIP). Members are
-         * contacted only at their advertised addresses, so the connection is closed without counting an error.
+         * This node reached a known member at an address that the member does not advertise, such as a VIP. Links use
+         * only advertised addresses, so this node closes the connection. That does not count as an error.
          */
         MEMBER_ELSEWHERE,
-        /** This node dialed one member's address, but a different node answered. */
+        /** This node connected to a peer's address, but a different node answered. */
         WRONG_NODE
     }
 
-    /** Decides whether to keep an outgoing connection. Called only if the peer was dialed by address alone. */
+    /** Decides whether to keep an outgoing connection. Not called if this node expected a specific node id. */
     default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }

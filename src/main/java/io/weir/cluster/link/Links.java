@@ -135,7 +135,7 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes the connections to and from a dead node, except for persistent outgoing links (see {@link #keep}). */
+    /** Closes all connections with a dead node. Only the outgoing links created by {@link #keep} remain. */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.closeIf(session -> session.peer().boot().equals(boot));
         closeOnDemand((route, _) -> route.destination().address().equals(address));
@@ -147,8 +147,8 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Whether the last attempt to connect to the address failed. Neither a slow handshake nor a first attempt that is
-     * still running counts as a failure.
+     * Whether the last attempt to connect to the address failed. Returns false if the handshake only timed out, or if
+     * the first attempt is still running.
      */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();

@@ -163,8 +163,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(broken);
                 failure = Optional.of(reason);
-                // If the peer is down, a TCP proxy in front of it accepts the connection and then closes it. So an
-                // early close marks the peer as unavailable. A timeout does not, because the peer may just be slow.
+                // A close during the handshake counts as "unavailable": a TCP proxy behaves like that when the peer
+                // behind it is down. A handshake timeout does not count, as the peer may just be slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);

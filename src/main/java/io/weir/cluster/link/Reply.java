@@ -10,12 +10,12 @@ import java.nio.ByteBuffer;
  */
 record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
 
-    /** The result code. A reply that refuses the connection is not authenticated, so it could be forged. */
+    /** The result code. Refusals are not authenticated, so an attacker could forge one. */
     enum Verdict {
         ACCEPTED,
-        /** The answering node has none of the caller's keys, or only one of the two nodes uses encryption. */
+        /** The two nodes have no key in common, or only one of them uses encryption. */
         NO_KEY,
-        /** The caller's protocol is too old. A caller with version 1 shows this refusal as "unknown version". */
+        /** The connecting node's protocol version is too old. Nodes with version 1 report this as "unknown version". */
         TOO_OLD
     }
 

@@ -161,12 +161,12 @@ public final class Agreement {
                 }
             }
             case ConfigFrame.Copy(Revision revision) -> take(revision, now);
-            default -> {} // the other frames do not concern revisions
+            default -> {} // ignore frames that are unrelated to configuration revisions
         }
         step(now);
     }
 
-    /** Answers a peer's proposal. If the parent revision has not arrived yet, the peer may have to ask again. */
+    /** Accepts or refuses a revision that a peer proposes. May send no answer while its parent is missing here. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
@@ -340,7 +340,7 @@ public final class Agreement {
                 living,
                 unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
                 statuses.values().stream().anyMatch(Status::canTakeOver),
-                !hasRefused && peerHasNewerRevision()); // a node that has refused a revision may never catch up
+                !hasRefused && peerHasNewerRevision()); // after refusing a revision, a node may stay behind forever
     }
 
     private List<String> peersWithout(Predicate<Status> expected) {

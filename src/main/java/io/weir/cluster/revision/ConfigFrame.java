@@ -55,7 +55,7 @@ public sealed interface ConfigFrame {
     /**
      * A hash of the sender's running configuration. Sent every second, even if configuration sharing is off.
      *
-     * @param roles the sender's VRRP roles without duplicates, for display only. Older versions send no roles
+     * @param roles the sender's distinct VRRP roles, such as "master", for display only. Older versions omit them
      */
     record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 

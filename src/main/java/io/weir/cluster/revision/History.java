@@ -69,7 +69,7 @@ public record History(Map<String, Header> all) {
                         other.number() < header.number() && other.content().equals(header.content()));
     }
 
-    /** Whether a revision's configuration text differs from its parent's text but matches an older revision. */
+    /** Whether a revision changes the configuration text back to an earlier version. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
@@ -82,8 +82,8 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Returns the configuration revisions that were discarded when the nodes' histories diverged. Skips those that an
-     * operator has acknowledged, and those whose text is also in the surviving history.
+     * Returns the configuration revisions that lost a conflict between nodes. A revision is omitted if an operator has
+     * acknowledged its loss, or if a winning revision has the same text.
      */
     public List<Header> lost() {
         List<Header> chain = chain();
@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its first revision with a new id. Match first revisions by their text, so that
-        // the operator does not have to acknowledge the same conflict twice.
+        // Do not report a conflict again after the operator has acknowledged it. Compare first revisions by text,
+        // because reinstalling a node gives its first revision a new id.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,24 +114,24 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether the chain contains a copy of this initial revision. The comparison ignores access lists, because a
-     * reinstalled node may have newer lists, and older Weir versions store none.
+     * Whether the initial revision {@code first} equals a revision in {@code chain}, apart from access lists. The lists
+     * may differ because a reinstalled node can have newer ones, and older Weir versions store none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Do not ignore the access lists if the cluster has only one revision and both sides store lists.
+                // Exception: the lists do matter if the chain has just one revision, and both revisions have lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
 
     /**
-     * Whether {@code header} may be an ancestor of the oldest revision in {@code chain}. This is a guess based on
-     * revision numbers, because the revisions that link the two may be damaged or pruned.
+     * Guesses from the revision numbers whether {@code header} is an ancestor of the whole {@code chain}. We cannot
+     * follow parent links here, because the revisions in between may be damaged or deleted.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A full-length chain may have lost ancestors to pruning. But "header" cannot be one of them if it was created
-        // after "oldest".
+        // A chain at its length limit may have pruned ancestors. Creation times help to rule them out: an ancestor
+        // cannot be newer than its descendant.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

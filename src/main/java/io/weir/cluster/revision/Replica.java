@@ -127,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running one. */
+    /** Applies the newest revision. If that fails, tries older ones, but never goes back past the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -156,8 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. If the operator did not confirm the newest revision in time, this
-     * method tries to store a rollback. Even if that fails, it skips the unconfirmed revision.
+     * Lists the revisions to try, newest first. The newest is left out if the operator did not confirm it in time. In
+     * that case, this method also tries to store a rollback revision.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

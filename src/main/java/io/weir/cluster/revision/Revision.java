@@ -47,10 +47,10 @@ public record Revision(Header header, String stored) {
      *
      * @param parent the id of the preceding revision; empty for an initial revision
      * @param content a hash of the configuration text, including its embedded access lists
-     * @param withoutLists in an initial revision, a hash of the text without access lists. In later revisions, it
-     *     equals {@code content}
+     * @param withoutLists a hash that excludes the access lists. Only initial revisions compute it; the others repeat
+     *     {@code content} here
      * @param isFirstWithLists whether this is an initial revision with embedded access lists
-     * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
+     * @param confirmSeconds the time limit for confirming the revision before it is rolled back; 0 means no limit
      * @param settles the ids of conflicting revisions that an operator has agreed to discard
      * @param size the length of the revision including its header, in characters
      */

@@ -130,7 +130,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Write errors are ignored for a rollback, which must work even on a full disk. */
+    /** Ignores write errors if the revision is a rollback, because a rollback must work even on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {

@@ -35,14 +35,14 @@ public interface Revisions {
     /** Reads a revision. {@code name} is its number or id, or is empty for the revision that this node runs. */
     Revision read(Optional<String> name);
 
-    /** A revision, split into the configuration text and the comment lines that embed its access lists. */
+    /** The two parts of a revision: its configuration text, and its access lists (encoded as comment lines). */
     record Parts(String text, String lists) {}
 
     Parts partsOf(Revision revision);
 
     Result apply(Draft draft, boolean isDryRun);
 
-    /** Restores the named revision. The default is the newest revision whose text differs from the current text. */
+    /** Restores the named revision. Without a name, undoes the most recent change to the configuration text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
     /**

@@ -19,18 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision a node runs, so that the node notices if that revision's file is lost. The record is written
- * to two files. Both start with these lines:
+ * Records which configuration revision a node runs, so that the node notices if the revision's file is lost.
+ * The record is stored in two files, which both start with these lines:
  *
  * <pre>
  * weir-running 1
  * ID CONTENT-HASH UNRESOLVED-NAME...
  * </pre>
  *
- * @param onDisk the file that survives a reboot. After the two lines above, it holds only the revision's metadata. It
- *     is overwritten in place, which works even if the disk is full
- * @param runtimeCopy the file that a reboot removes. After the two lines above, it holds the whole revision
- * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
+ * @param onDisk the file with only the revision's metadata. It survives a reboot, and is overwritten in place
+ *     so that writing works on a full disk
+ * @param runtimeCopy the file with the whole revision. A reboot removes it
+ * @param isAdopted whether this process found pinned BPF programs. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
@@ -41,7 +41,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the serialized revision. The on-disk record has only the revision's header, padded with zeros
+     * @param stored the serialized revision; only its header and zero padding if read from {@code onDisk}
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 

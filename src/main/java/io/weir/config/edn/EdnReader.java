@@ -272,7 +272,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // Use a generic message if the scanner threw another exception type, as it does for "1e+" and "a/b/c/d".
+        // For words such as "1e+" and "a/b/c/d", the scanner throws no EdnSyntaxException, so use a generic message.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

@@ -15,14 +15,14 @@ final class EdnText implements Parseable {
     /** The maximum token length. No valid file needs more, and the limit keeps huge numbers from slowing the parser. */
     private static final int MAX_TOKEN = 65_536;
 
-    /** Hints for syntax errors examine at most this many characters of a word. */
+    /** The maximum number of characters to scan when extracting a word or number for a syntax error message. */
     private static final int MAX_WORD = 100;
 
     private static final Pattern WITH_COMMAS = Pattern.compile("[0-9]{1,3}(?:,[0-9]{3})+(?![0-9])");
 
     /**
-     * The length limit for strings and keywords on the fast path. The edn-java scanner reads longer ones, up to
-     * {@link #MAX_TOKEN}.
+     * This class scans strings and keywords up to this length itself. The slower edn-java scanner handles longer ones,
+     * up to {@link #MAX_TOKEN}.
      */
     private static final int MAX_PLAIN_LENGTH = 100;
 

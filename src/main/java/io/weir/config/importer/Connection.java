@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A sample connection for evaluating imported rules. It stands for all connections that match the same rules.
+ * A hypothetical connection. The importer runs it through the imported rules to see where they send it.
  *
- * @param clients the client's subnet. If a rule names a smaller subnet inside it, that subnet gets its own sample
- * @param name the TLS server name. {@code *.domain} stands for any subdomain that no rule names
+ * @param clients the client's subnet, excluding any smaller subnets that have rules of their own
+ * @param name the TLS server name. {@code *.domain} means any subdomain without a rule of its own
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {
 

@@ -116,7 +116,7 @@ public final class Directive {
                 .toList();
     }
 
-    /** Reads each directive, and continues after an error, so that all errors of a file are reported at once. */
+    /** Calls {@code reader} for each directive. Errors are collected, so that the user sees all of them at once. */
     static void readEach(List<Directive> directives, Consumer<Directive> reader) {
         directives.forEach(directive -> directive.read(() -> reader.accept(directive)));
     }
@@ -142,7 +142,7 @@ public final class Directive {
         affects(effect);
     }
 
-    /** Records how this directive behaves differently in Weir, without warning the user. */
+    /** Like {@link #differs(Effect, String)}, but records the difference in behaviour without a warning. */
     void affects(Effect effect) {
         remarks.effects.add(Map.entry(this, effect));
     }

@@ -44,7 +44,7 @@ final class Draft {
     /** Maps each command line to its name under {@code :commands}. */
     final Map<List<String>, String> commands = new LinkedHashMap<>();
 
-    /** Whether nginx may also serve HTTP sites. Weir does not replace those, so nginx must then keep running. */
+    /** True if nginx may also serve websites. Weir cannot serve them, so nginx must keep running. */
     boolean mayHaveSites;
 
     private final Map<String, Integer> serviceNames = new HashMap<>();
@@ -79,9 +79,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) bound on the listener's port. Two ports are merged into one
-     * proxy only if they have the same wildcard addresses, because a proxy serves the same address families on all its
-     * ports.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. All ports of a proxy
+     * must serve the same address families. For example, 0.0.0.0:80 and [::]:443 cannot be merged into one proxy.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -195,8 +194,8 @@ final class Draft {
     }
 
     /**
-     * Converts an idle timeout to Weir's keys. A timeout above Weir's maximum is shortened. Idle connections are then
-     * left open, because {@code :on-idle :reset} would end them too early.
+     * Converts an imported idle timeout to Weir's settings, capped at Weir's maximum. A capped timeout gets no {@code
+     * :on-idle :reset}, because Weir would then reset connections earlier than the original did.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

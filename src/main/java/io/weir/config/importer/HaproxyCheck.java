@@ -32,10 +32,10 @@ final class HaproxyCheck {
     private Optional<Directive> kind = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
-    /** The health check settings that all servers share, computed on first use. */
+    /** Caches the health check settings that are the same for all servers. */
     private final Map<String, String> common = new LinkedHashMap<>();
 
-    /** Accepts the HTTP statuses that pass all expect rules so far. */
+    /** Tests an HTTP status code against all "http-check expect" rules that have been read so far. */
     private IntPredicate statuses = _ -> true;
 
     HaproxyCheck(Draft draft) {
@@ -95,9 +95,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Converts HAProxy's two consecutive timeouts into one: "timeout connect" plus "timeout check". The sum is capped
-     * at the check interval, but is never less than "timeout check". A check that only connects gets just "timeout
-     * connect", with the same cap.
+     * Computes Weir's health check timeout from HAProxy's "timeout connect" and "timeout check". Normally the result is
+     * {@code max(check, min(connect + check, interval))}. For a check that only connects, it is {@code min(connect,
+     * interval)}.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -114,8 +114,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets a health check's :proxy-protocol if Weir's default differs from HAProxy's behavior. HAProxy omits the PROXY
-     * header if the server has a "port" or "addr" option. Weir omits it if the checked port receives no client traffic.
+     * Makes a health check send a PROXY header exactly when HAProxy would. By default, HAProxy omits the header for a
+     * server with "port" or "addr". Weir's default differs: it omits the header for a port that serves no clients.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");

@@ -78,9 +78,9 @@ final class HaproxyFile {
     }
 
     /**
-     * Prepends the inherited directives to a section.
+     * Prepends the directives that a section inherits from a "defaults" section.
      *
-     * @param defaults the directives of each "defaults" section, by section name; "" names the latest section
+     * @param defaults the "defaults" sections by name. The most recent one is also stored under the empty name
      */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.is("defaults");
@@ -131,7 +131,7 @@ final class HaproxyFile {
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
             case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
-            // "return status 4xx" is not real traffic: statistics sections use it to reject unknown paths.
+            // Ignore "return status 4xx", because statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
             default -> false;

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The "accept" rules that could not be converted, with their error messages. The key is the HAProxy phase, such as
-     * "connection". An error is reported only if a "reject" rule follows in the same phase.
+     * The errors of unsupported "accept" rules, by HAProxy phase (such as "connection"). HAProxy accepts by default, so
+     * these errors matter only if a "reject" rule follows in the same phase.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 
@@ -117,9 +117,7 @@ final class HaproxyRules {
         }
     }
 
-    /**
-     * Call this after the last rule. Unsupported "accept" rules at the end are ignored, as HAProxy accepts by default.
-     */
+    /** Call after the last rule. Trailing "accept" rules need no conversion, because HAProxy accepts by default. */
     void finish() {
         unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));
     }

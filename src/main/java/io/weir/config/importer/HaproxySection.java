@@ -233,8 +233,8 @@ final class HaproxySection {
     }
 
     /**
-     * Uses the longest idle timeout among the backends, because Weir has one timeout per proxy. If any backend has no
-     * timeout, idle connections are not reset.
+     * Sets the proxy's idle timeout. HAProxy has one per backend, but Weir has only one per proxy, so the longest wins.
+     * If a backend has no timeout, the proxy does not reset idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();
@@ -246,8 +246,8 @@ final class HaproxySection {
     }
 
     /**
-     * Returns a backend's idle timeout. In TCP mode, this is "timeout tunnel", which defaults to the shorter of the
-     * client and server timeouts. In HTTP mode, it is the longest timeout, because Weir cannot see a request's phase.
+     * Returns a backend's idle timeout. In HTTP mode, HAProxy has a timeout for each phase of a request. Weir does not
+     * parse HTTP, so it uses the longest of them.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutMillisOr("client", NEVER);

@@ -21,10 +21,7 @@ public final class Import {
     public enum Effect {
         /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /**
-         * With Weir, a backend on this host sees the client's address. With the original load balancer, it saw a local
-         * address.
-         */
+        /** A backend on this host now sees the client's address instead of a local address. */
         CLIENT_ADDRESS,
         /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,
@@ -36,7 +33,7 @@ public final class Import {
         LONGER_NAMES,
         /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
-        /** The line could not be converted, so Weir may differ from the original load balancer in any way. */
+        /** The effect is unknown, because the line could not be converted. */
         ANYTHING;
 
         static Effect clientsOf(IpAddress.Family family) {

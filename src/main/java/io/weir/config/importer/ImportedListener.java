@@ -8,10 +8,10 @@ import io.weir.model.Protocol;
 import java.util.List;
 
 /**
- * A listening socket of the imported program.
+ * A listener in the configuration that is being imported.
  *
  * @param address the bind address; 0.0.0.0 or :: for all addresses of that family
- * @param device the interface that the socket is bound to; empty for any
+ * @param device the interface that the listener is bound to; empty for any
  */
 record ImportedListener(Directive origin, IpAddress address, PortRange ports, Protocol protocol, String device) {
 

@@ -25,7 +25,7 @@ final class ImportedText {
     private final Path source;
     private final List<Proxy> proxies = new ArrayList<>();
 
-    /** Maps a directive to the proxy that it belongs to. The directive's remarks are printed above that proxy. */
+    /** The generated proxy for each imported directive. Warnings about a directive are printed above its proxy. */
     private final Map<Directive, Proxy> places = new HashMap<>();
 
     private final Set<Proxy> leftOut = new HashSet<>();
@@ -74,7 +74,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Proxy, List<Remarks.Remark>> remarks = new HashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // If several proxies have the same warning, print it at the top of the file. Print errors next to their
+            // A warning that applies to several proxies goes at the top of the file. Other remarks go next to their
             // proxy.
             Proxy ofFirst = places.get(same.getFirst().about());
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS

@@ -26,7 +26,7 @@ final class InputFiles {
 
     private static final int MAX_BYTES = 32 << 20;
     private static final int MAX_FILES = 20_000;
-    /** Limits memory use: each directive takes about 1 KB of heap. Every usable configuration fits this limit. */
+    /** Limits memory use, at about 1 KB of heap per directive. No configuration that Weir can run is this large. */
     private static final int MAX_DIRECTIVES = 250_000;
     /** The maximum number of input lines. It leaves room for two prefix lists of the maximum size. */
     private static final int MAX_LINES = 2 * Prefixes.MAX + MAX_DIRECTIVES;
@@ -114,7 +114,7 @@ final class InputFiles {
         }
     }
 
-    /** Expands an include's glob from the directory of {@code file}. A plain name is returned even if missing. */
+    /** Returns the paths that an include directive in {@code file} matches. A path without wildcards need not exist. */
     static List<Path> matching(Path file, Directive naming) {
         Path pattern = resolveSibling(file, naming.word(1), naming);
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));

@@ -116,14 +116,13 @@ public final class KeepalivedReader {
             }
         };
         if (macros.isPresent()) {
-            // The included lines replace the include directive, so comment the directive out. Exception: if macro
-            // expansion is off, keep a directive that has more words than "include FILE".
+            // Record any error instead of throwing it, so that the import continues.
             include.read(readFiles);
         } else {
             readFiles.run();
         }
-        // The included lines are inserted below, so turn the include directive into a comment. If macro expansion is
-        // off, a directive with more than one argument stays unchanged.
+        // Comment out the include directive, because the files' contents replace it. If macros are not being expanded,
+        // do this only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

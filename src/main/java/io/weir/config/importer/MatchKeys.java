@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and TLS server names that the imported rules mention. {@link Routing} builds sample connections
- * from them, adding one sample for "any other client" and one for "any other name".
+ * The client prefixes and TLS server names that appear in the imported rules. {@link Routing} evaluates the rules for
+ * these values, and also for an unlisted client and an unlisted name.
  */
 final class MatchKeys {
 

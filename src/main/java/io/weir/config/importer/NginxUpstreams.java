@@ -56,8 +56,8 @@ final class NginxUpstreams {
             pool.options.put("mode", ":full-nat");
             if (upstream == null) {
                 pass.read(() -> pool.servers.add(server(pass, destination)));
-                // If proxy_pass contains a variable, nginx can start without resolving the name. An optional target
-                // lets Weir do the same.
+                // If proxy_pass contains a variable, nginx starts even if the host name does not resolve. Mark the
+                // target as optional, so that Weir starts too.
                 pool.servers.forEach(server ->
                         server.isOptional = server.isNamed() && pass.word(1).contains("$"));
             } else {

@@ -26,8 +26,8 @@ final class ProxyText {
     private static final Set<String> ORDER = Patterns.keywords(
             "mode encapsulation gue-port source-addresses proxy-protocol algorithm session-persistence");
     /**
-     * All server pools of a proxy must agree on these options, because the options affect the traffic that servers
-     * receive.
+     * A proxy has one value for each of these options. If its imported server pools differ in one, that is an error,
+     * because picking either value would change the traffic that some servers receive.
      */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
@@ -88,7 +88,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // Reject a client for which no server is available, as the imported load balancer did.
+        // Like the original load balancer, reject connections when no server is available.
         if (targets.isChecked || routing.routes().anyMatch(Optional::isEmpty)) {
             keys.put("when-no-target", ":reject");
         }
@@ -103,8 +103,8 @@ final class ProxyText {
     }
 
     /**
-     * Whether the proxy needs :local-clients to accept connections from this host. HAProxy, nginx and IPVS NAT accept
-     * them by default, but Weir does so only on loopback.
+     * Whether to add :local-clients to the imported proxy. HAProxy, nginx and IPVS NAT serve clients on their own host
+     * by default. Weir needs this option for that, unless the proxy listens on loopback.
      */
     private boolean servesLocalClients(String mode) {
         if (first.address().isLoopback() || first.device().equals("lo") || mode.equals(":dsr")) {
@@ -133,7 +133,7 @@ final class ProxyText {
         Set<IpAddress> own = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
-                // Do not warn about servers behind IPv4/IPv6 translation: they never see the client's address.
+                // Skip servers that need IPv4/IPv6 translation, because they never see the client's address.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -167,8 +167,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. Weir's wildcard listener accepts both IPv4 and IPv6. If the imported listener
-     * accepted only one family, the other may have to be denied.
+     * Returns the prefixes for :deny. For example, importing a listener on 0.0.0.0 may add ::/0, because Weir's
+     * wildcard listener would otherwise accept IPv6 clients too.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -180,8 +180,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Weir's wildcard listener serves both IPv4 and IPv6, but the original served only one. So deny the other
-        // family: deny its prefixes from the :allow list, or the whole family if there is no such list.
+        // The original listener served only one IP version, but Weir's wildcard listener serves both. So deny clients
+        // of the other version. If there is an :allow list, only the clients on that list need to be denied.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -216,9 +216,8 @@ final class ProxyText {
             leading.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Keep table-based persistence if the pool "leading" uses it and there are no SNI routes. Otherwise fall back
-        // to hash-based persistence (":session-persistence true"). That setting affects only clients that match no
-        // route, so enable it only if the default pool has persistence.
+        // Fall back to hash-based persistence unless the main pool has a persistence table. SNI routes cannot use such
+        // a table. The option set here affects only the default pool, so enable it only if that pool has persistence.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();

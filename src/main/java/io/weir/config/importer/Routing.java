@@ -73,7 +73,7 @@ record Routing(
             this.rules = rules;
             this.origin = origin;
             this.names = matchKeys.names;
-            // Start with 0.0.0.0/0 and ::/0, because Weir's wildcard listeners accept both IPv4 and IPv6.
+            // Collect the client prefixes, shortest first. A wildcard listener accepts both IPv4 and IPv6 clients.
             Stream.concat(
                             ImportedListener.ALL_CLIENTS.stream(),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))
@@ -115,8 +115,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // Prefer a :deny list, because an :allow list blocks every unlisted client. An :allow list is needed only
-            // if an allowed prefix lies inside a denied prefix.
+            // An :allow list blocks all unlisted clients, so use one only if :deny cannot express the rules. That
+            // happens when an allowed prefix lies inside a denied one, such as 10.1.0.0/16 inside 10.0.0.0/8.
             boolean hasAllow = !served.stream()
                     .flatMap(prefix -> parent(prefix, clients).stream())
                     .allMatch(served::contains);

@@ -22,7 +22,7 @@ final class Server {
     int portOffset;
     int weight = 1;
     boolean isBackup;
-    /** Whether the imported load balancer would start even if this server's name did not resolve. */
+    /** True if the original load balancer can start without resolving this server's host name. */
     boolean isOptional;
 
     int maxConnections;
@@ -43,7 +43,7 @@ final class Server {
         }
     }
 
-    /** Turns this server into an SRV lookup. {@link #weight} then scales the SRV weights, in percent. */
+    /** Makes this entry get its servers from SRV records. Its weight becomes a percentage of each record's weight. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

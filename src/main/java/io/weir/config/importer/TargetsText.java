@@ -39,14 +39,14 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets' checks differ in type or content, put only the timing into the proxy's default check. A
-        // target with its own :type would not inherit :send, :expect, :steps or :command.
+        // Targets with different kinds of checks share only the timing settings. Sharing :send, :expect, :steps or
+        // :command would not work: a target that sets its own :type does not inherit them.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING);
         }
-        // Share :interval-ms and :timeout-ms only as a pair. If either differs between targets, share neither.
+        // The proxy's default check gets :interval-ms and :timeout-ms only if all targets agree on both.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }

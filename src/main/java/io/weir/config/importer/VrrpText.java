@@ -156,11 +156,11 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration. The script provides failover for VIPs that are added to
-     * Weir later. It keeps them on the same host as keepalived's first virtual address.
+     * Adds the weir-vips script to keepalived's configuration, so that VIPs added to Weir later also fail over. The
+     * script moves these VIPs to the host that has keepalived's first virtual address.
      *
-     * <p>The script runs every second. It also becomes the notify script of each VRRP state that has none yet, because
-     * keepalived allows only one per state.
+     * <p>keepalived runs the script every second, and also as a notify script. It allows only one notify script per
+     * VRRP state, so states that already have one are left unchanged.
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */

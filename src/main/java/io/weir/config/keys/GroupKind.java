@@ -27,8 +27,8 @@ import java.util.function.Function;
 public final class GroupKind implements Kind<Group> {
 
     /**
-     * An instance for writing target lists and generating their JSON schema. Do not use it for parsing, because it
-     * lacks the proxy's defaults.
+     * Use this instance only to write target lists or to generate their JSON schema. Parsing needs an instance that
+     * knows the proxy's defaults.
      */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
@@ -124,8 +124,8 @@ public final class GroupKind implements Kind<Group> {
     }
 
     /**
-     * Returns a key for detecting duplicate targets. An IP endpoint is its own key, because formatting it is slow. It
-     * need not be compared with host names, because {@code :host} does not accept IP addresses.
+     * Returns a key for detecting duplicate targets. IP endpoints are compared as objects, because formatting them is
+     * slow. This misses no duplicates, because {@code :host} does not accept IP addresses.
      */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();

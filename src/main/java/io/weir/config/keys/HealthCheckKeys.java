@@ -49,7 +49,7 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // This key cannot select a PROXY protocol version. The check uses the proxy's version, or 1 by default.
+        // :proxy-protocol is only a boolean here. The check uses its proxy's PROXY version, or else version 1.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,
@@ -87,8 +87,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups long runs of consecutive status codes into ranges. Short runs stay as single codes, so that older Weir
-     * versions can still parse them.
+     * Merges 20 or more consecutive status codes into a range, such as 200-299. Fewer codes are not merged, because
+     * older Weir versions cannot parse ranges.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

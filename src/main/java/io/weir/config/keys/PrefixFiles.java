@@ -57,8 +57,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * Parses a list of prefixes or a reference to a file. Input from the admin API (JSON) never causes a file to be
-     * read, so it can only refer to files that are already loaded.
+     * Parses a list of prefixes, given inline or as a file name. For admin API requests (JSON), Weir never reads the
+     * file. So a request can only name a file that is already loaded.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
@@ -66,8 +66,9 @@ public final class PrefixFiles {
     private PrefixFiles() {}
 
     /**
-     * Runs {@code parsing} with prefix files supplied by {@code source} instead of the disk. {@code source} is called
-     * once per file. It may throw {@link IllegalArgumentException} with a message for the operator.
+     * Runs a parser without reading prefix files from disk.
+     *
+     * @param source called once per file for its content. May throw IllegalArgumentException with a user-facing message
      */
     public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
         Map<Path, Prefixes> known = new HashMap<>();

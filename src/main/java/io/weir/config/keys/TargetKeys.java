@@ -184,8 +184,8 @@ public final class TargetKeys {
     }
 
     /**
-     * Reads a target's :port. A port range must equal the listener's range. It is returned as 0, which means "use the
-     * port that the client connected to".
+     * Reads a target's :port. If the value is the listener's port range, returns 0, which means "keep the client's
+     * destination port". Any other range is an error.
      */
     private Optional<Integer> portOrSame(Value value) {
         if (!CommonKinds.isRange(value)) {

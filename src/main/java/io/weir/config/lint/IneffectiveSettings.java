@@ -268,7 +268,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Whether the proxies come from the cluster's shared configuration, as on a node that has joined a cluster. */
+    /** Whether the proxies are defined in configuration revisions instead of this file, as after joining a cluster. */
     private boolean proxiesAreInRevisions() {
         return settings.revisions() && desired.proxies().isEmpty();
     }

@@ -6,11 +6,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes one configuration key. The key is required if {@code fallback} and {@code otherwise} are both empty.
+ * Describes one configuration key. A key without a default is required.
  *
- * @param value the getter; if it returns empty, the key is omitted from the output
+ * @param value gets the key's value for writing a configuration; an empty result omits the key
  * @param fallback the default value, if any
- * @param otherwise a description of the default, which the manual shows instead of a value
+ * @param otherwise the default in words, which the manual shows instead of a value; may be empty
  * @param meaning the key's description in the manual
  */
 public record Key<R, T>(

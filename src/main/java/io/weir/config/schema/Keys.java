@@ -17,9 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Declares and reads the keys of a configuration map that is parsed into a record. Each key is declared once, as an
- * argument of the record's constructor. The parser, the configuration writer, the JSON schemas and the manual's tables
- * are all derived from that declaration.
+ * Reads the keys of a configuration map into a Java record. Each key is declared only once, in the call to the record's
+ * constructor. That declaration drives the parser, the configuration writer, the JSON schemas and the manual's tables.
  */
 public final class Keys<R> {
 
@@ -121,8 +120,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Returns true if the key is absent, so that the caller can save time by using the default directly. The key then
-     * counts as read. Always returns false while {@link #declaredBy} is listing all keys.
+     * A shortcut for optional keys. If the key is absent, registers its name as valid and returns true; the caller then
+     * uses the default. Never skips during {@link #declaredBy}, which must see every key.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -145,7 +144,7 @@ public final class Keys<R> {
         return written(name).orElseGet(() -> whole.at(name, whole.edn())).refuse(message);
     }
 
-    /** Reports each unknown key once. Call this before checking for conflicts, so that unknown keys come first. */
+    /** Reports each unknown key once. Call this before other checks, so that these errors are listed first. */
     public void close() {
         for (Map.Entry<String, Value> entry : section.entries.entrySet()) {
             String key = entry.getKey();
@@ -160,7 +159,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and reads one configuration key. Each method takes a getter, which is used to serialize the key. */
+    /** Declares and parses one configuration key. The getter arguments supply the key's value for writing a file. */
     public final class Declaration {
 
         private final String name;
@@ -178,8 +177,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Adapts a getter to return an Optional. The parser never calls getters, so it gets a dummy function, which
-         * saves an allocation.
+         * Wraps a getter's result in an Optional. During parsing, getters are never called, so this returns a dummy to
+         * save an allocation.
          */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
@@ -198,7 +197,7 @@ public final class Keys<R> {
         /**
          * Reads a key that may be missing or nil.
          *
-         * @param otherwise the manual's description of the default
+         * @param otherwise the text that the manual shows as the key's default
          */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
@@ -206,9 +205,9 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key with a default. The configuration writer omits the key if its value is the default.
+         * Reads an optional key. When a configuration is written, the key is left out if it equals {@code fallback}.
          *
-         * @param otherwise the manual's description of the default; empty to show the value itself
+         * @param otherwise describes the default in the manual. If it is empty, the manual shows {@code fallback}
          */
         public <T> T omitDefault(Kind<T> kind, T fallback, String otherwise, Function<R, T> value) {
             if (declared != null) {
@@ -224,8 +223,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its default from another section. Setting the key to nil turns inheritance off, so
-         * nil must not be omitted when the configuration is written.
+         * Reads a key that inherits its value from another section if it is missing. An explicit nil means "no value"
+         * instead of "inherit". The key is therefore always written out, even if it is nil.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

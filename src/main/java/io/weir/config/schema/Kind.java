@@ -73,7 +73,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, this::write, this::schema);
     }
 
-    /** Accepts an integer from min to max. Error messages start with {@code subject}, such as "weights are". */
+    /** Accepts an integer from min to max. With the subject "weights are", errors say "weights are MIN-MAX". */
     static Kind<Integer> whole(String subject, int min, int max) {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
@@ -120,7 +120,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
-    /** Accepts a secret string, which errors never quote. {@code what} names it in errors, as in "an api-key". */
+    /** Accepts a secret string. Error messages hide the value, and show a label instead, such as "an api-key". */
     static Kind<String> secret(String what, int minLength) {
         String allowed = what + " is a string of at least " + minLength + " characters without blanks";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
@@ -165,7 +165,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Writes an empty Optional as nil. Parsing needs no case for nil, because {@link Keys} treats it as absent. */
+    /** Makes a value nullable: an empty Optional is written as nil. When parsing, {@link Keys} handles nil itself. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> kind.read(value).map(Optional::of),

@@ -9,12 +9,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Describes a configuration map that is parsed into a record.
+ * Describes how a map in the configuration is parsed into a Java record.
  *
- * @param allowed a description of the expected format, shown if the value is not a map
- * @param record the function that reads the keys and creates the record; it returns empty if a required value is
- *     invalid
- * @param defaults the values to use for missing keys; empty if some keys are required
+ * @param allowed the expected format, for the error message if the value is not a map
+ * @param record builds the record from the keys. Returns empty if a required value is invalid
+ * @param defaults supplies the values of omitted keys. Empty if the map has required keys
  * @param keys the keys in output order
  * @param name the name of the JSON schema; empty if the schema is inlined
  * @param rules additional JSON schema keywords
@@ -82,7 +81,7 @@ public record Structure<R>(
         return name.isEmpty() ? definition() : JsonSchema.reference(name);
     }
 
-    /** Returns the full JSON schema, even for a named schema that is normally represented by a $ref. */
+    /** Returns the full JSON schema. Unlike {@link #schema}, it never returns just a $ref. */
     public Map<String, Object> definition() {
         Map<String, Object> properties = new LinkedHashMap<>();
         keys.forEach(key -> properties.put(key.name(), key.kind().schema()));

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A configuration value with its path, and the list that collects its errors. */
+/** A value in a configuration. It knows its path, such as {@code settings.metrics}, for error messages. */
 public final class Value {
 
     private final Edn edn;

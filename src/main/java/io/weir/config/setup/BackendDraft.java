@@ -99,8 +99,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // Use loose reverse path filtering (2), which works only if the device has an address.
-            // all/rp_filter need not change: the kernel uses the maximum of the global and the per-device value.
+        if (isV4) { // Loose reverse path filtering (rp_filter = 2) requires an address on the device.
+            // Leave all/rp_filter alone, because the kernel uses the higher of the two values.
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

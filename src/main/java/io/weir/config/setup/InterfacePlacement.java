@@ -24,7 +24,7 @@ final class InterfacePlacement {
     final Map<IpAddress, String> clients = new LinkedHashMap<>();
     /** The local address from which this host reaches the other Weir node; empty if there is no other node. */
     final Optional<IpAddress> own;
-    /** The backends' default gateways, each with the interface and subnet to which it belongs. */
+    /** The backends' default gateway addresses, with their interfaces and subnets. */
     final List<Held> gateways = new ArrayList<>();
 
     /** The NAT source addresses to add to interfaces. Excludes VIPs, and addresses that are announced by BGP. */
@@ -125,8 +125,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds a NAT source address's interface in the routing table. Matching by subnet would fail in clouds that give
-     * each host only a /32. Returns empty unless --address-hook is given.
+     * With --address-hook, returns the interface that holds or routes a NAT source address; otherwise empty. Subnets
+     * cannot be used for this, because some clouds give each host only a /32.
      */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);
@@ -134,8 +134,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that moves to the new master in a failover. The VIP can be that
-     * address if it is on the interface that leads to the backends.
+     * Requires a NAT source address that fails over together with the VIP. The operator must supply one, unless the VIP
+     * is on the interface that leads to the backends. In that case, the VIP itself is used.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);

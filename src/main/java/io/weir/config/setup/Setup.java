@@ -46,7 +46,7 @@ public final class Setup {
         return new ConfigurationDraft(request, place).ownSources();
     }
 
-    /** Puts this node's source addresses into a peer's configuration text. An empty list leaves the text unchanged. */
+    /** Replaces :source-addresses in a configuration that was copied from a peer, unless {@code own} is empty. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         String key = ConfigurationDraft.vector(":source-addresses", own);
         return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
@@ -57,8 +57,8 @@ public final class Setup {
     }
 
     /**
-     * Returns the options that {@code weir setup} saved in a comment of the configuration; empty if there is no such
-     * comment. The options list every node as a peer, even the node that wrote them.
+     * Returns the command-line options that {@code weir setup} saved as a comment in the configuration, if any. They
+     * include a {@code --peer} for every node, even for the node on which setup ran.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -103,10 +103,10 @@ public final class Setup {
     }
 
     /**
-     * Returns the VIPs and source addresses that Weir's systemd service must add at each start, as {@code ADDRESS/BITS
-     * dev INTERFACE}. Skips an address if it is not on-link, or if something else has already assigned it.
+     * Returns the VIPs and source addresses that Weir's systemd service must assign at each start. Only on-link
+     * addresses qualify. The format is {@code ADDRESS/BITS dev INTERFACE}.
      *
-     * @param added the addresses that the currently installed service adds
+     * @param added the addresses that the service assigns today. Any other address on this host is skipped
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

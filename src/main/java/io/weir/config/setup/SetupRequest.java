@@ -111,7 +111,7 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /** Returns {@code vip} if its backends use its address family. Otherwise finds a VIP in the backends' family. */
+    /** Finds a VIP with the same address family as the backends of {@code vip}. Prefers {@code vip} itself. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -22,7 +22,7 @@ public final class SourceWarnings {
 
     private SourceWarnings() {}
 
-    /** Warns once about each source address outside a server's subnet, because replies would need an extra route. */
+    /** Warns if a NAT source address is outside a server's subnet. The server's replies then need an extra route. */
     public static List<String> outsideSubnet(Desired desired, Network network) {
         Map<IpAddress, String> warnings = new LinkedHashMap<>();
         for (Proxy proxy : desired.proxies()) {
@@ -48,8 +48,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the NAT source address is outside the server's subnet. For a server behind a router, the address should
-     * be in a subnet of the interface that leads to the router.
+     * Warns if the NAT source address is outside the local subnet that leads to the server. If the server is behind a
+     * router, any subnet of the outgoing interface is accepted.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());

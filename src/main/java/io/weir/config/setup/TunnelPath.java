@@ -25,12 +25,12 @@ import java.util.stream.Stream;
  */
 public record TunnelPath(List<Cidr> senders, int mtu) {
 
-    /** Caps the estimated path MTU, because later hops may not support jumbo frames. */
+    /** The maximum MTU to assume. Even if this host uses jumbo frames, the routers on the path may not. */
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * Estimates the tunnel's MTU and allowed source prefixes. The prefixes cover the cluster's seeds and the subnets of
-     * the target-facing interfaces. If a target's route is unknown, all interfaces are used.
+     * Estimates the tunnel's MTU and senders from the interfaces that lead to the targets (all interfaces, if a route
+     * is unknown). The senders are their subnets, the configured source addresses and the cluster's seed nodes.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();

@@ -39,9 +39,8 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the tunnel types that Weir sets up, because other software may use the rest. An IPv6
-                // tunnel device always accepts both IPv4 and IPv6 payloads. IPv4 tunnels need one device per payload
-                // family, and Weir sets up devices only for the families of the VIPs.
+                // Filter only Weir's own tunnel types, because other software may use the rest. Weir's IPv6 tunnel
+                // accepts both IPv4 and IPv6 packets. Its IPv4 tunnels accept only the address families of the VIPs.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Checks that a BPF object matches this build, and computes the ABI's hash. Both use a text description of each struct,
- * enum and map that Java shares with the BPF programs.
+ * The ABI consists of the structs, enums and maps that Java shares with the BPF programs. This class describes the ABI
+ * as text, hashes that text, and uses it to check that a BPF object matches this build.
  */
 public final class AbiCheck {
 

@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Whether the flow counts as half open, and so may be evicted. A GUEST flow also counts: it has completed its
-     * handshake, but the table was full at that time.
+     * Whether the flow is treated as half-open, which means that it may be evicted. This includes GUEST flows:
+     * connections that completed their handshake while the table was full.
      */
     public boolean isHalfOpen() {
         return switch (this) {

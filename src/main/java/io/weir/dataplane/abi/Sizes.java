@@ -9,8 +9,8 @@ import java.util.Optional;
  * limit, the flow table is about one third full (two thirds with IPv6). The spare room holds half-open flows and keeps
  * lookups short.
  *
- * @param totals whether to reserve traffic counters for all flows. Otherwise at most 65,536 flows get room, in case
- *     statistics are enabled later. An overflow is counted as {@code no_memory}
+ * @param totals true to reserve traffic counters for all flows. If false, up to 65,536 are still reserved, so that
+ *     statistics can be enabled later. Running out of counters is reported as {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -53,14 +53,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the bucket count of the NAT source port index. The index is resized together with the flow table, so
-     * their sizes are proportional. The minimum size leaves room for ports in TIME-WAIT.
+     * Returns the number of buckets in the NAT source port index: 3.5 per flow table bucket, because both maps are
+     * resized together. The minimum leaves room for ports in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** From this flow count on, new UDP and DSR flows get no permanent record, because they may be spoofed. */
+    /** The flow count at which the table counts as full for UDP and DSR flows, whose clients may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

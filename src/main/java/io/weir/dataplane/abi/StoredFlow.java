@@ -42,7 +42,7 @@ public final class StoredFlow {
         return state() != FlowState.NONE;
     }
 
-    /** Visits the records of a bucket. If the visitor returns false, stays on that record and returns false. */
+    /** Visits each record of a bucket. Returns false as soon as the visitor does, leaving the cursor on that record. */
     public boolean each(MemorySegment key, MemorySegment value, Predicate<StoredFlow> visitor) {
         MemorySegment.copy(value, ValueLayout.JAVA_BYTE, WAYS.offset(), bucket, 0, bucket.length);
         firstPlace = key.get(ValueLayout.JAVA_INT, 0) << WAY_BITS;
@@ -79,7 +79,7 @@ public final class StoredFlow {
         return target(getByte(FlowAbi.Flow.MODE), tunnel());
     }
 
-    /** Returns the flow's target. Old record formats have no mode or tunnel; pass 0 for them. */
+    /** Returns the flow's target. Pass 0 as the mode or tunnel if an old record format lacks that field. */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
         return new Flow.Peer(
@@ -155,7 +155,7 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns a DSR flow's encoded {@link Tunnel}, or 0 if none. It is stored in the field {@code client_hop}. */
+    /** Returns the encoded {@link Tunnel}, or 0 if there is none. DSR flows reuse {@code client_hop} to store it. */
     public int tunnel() {
         return hasMode(FlowAbi.MODE_DSR) ? getInt(FlowAbi.Flow.CLIENT_HOP) : 0;
     }

@@ -21,7 +21,7 @@ public final class VipFilter {
         this.words = words.clone();
     }
 
-    /** Creates a filter for the listeners' addresses. An empty Optional means any address. */
+    /** Creates a filter for the listeners' VIPs. An empty Optional stands for a wildcard listener. */
     public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
         VipFilter filter = new VipFilter(new int[BITS / Integer.SIZE]);
         Arrays.fill(filter.words, -1);
@@ -29,7 +29,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Lets packets to this VIP pass (a 0 bit means "pass"). A wildcard listener (empty) lets all packets pass. */
+    /** Adds a VIP by clearing its bit. An empty argument means a wildcard listener, and clears all bits. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

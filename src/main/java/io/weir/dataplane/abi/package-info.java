@@ -1,6 +1,6 @@
 /**
- * The structs, enums and maps that Java shares with the BPF programs, and the calculations that must match on both
- * sides. {@code src/launcher/generate.sh} generates {@code MapShape} and classes such as {@code FlowAbi} from the
- * headers in {@code bpf/abi/}. Layouts are read from the BTF of the compiled objects. Loads nothing into the kernel.
+ * The structs, enums, maps and calculations that Java shares with the BPF programs. This package loads nothing into the
+ * kernel. {@code src/launcher/generate.sh} generates classes such as {@code MapShape} and {@code FlowAbi} from the
+ * headers in {@code bpf/abi/}. Struct layouts come from the BTF of the compiled programs.
  */
 package io.weir.dataplane.abi;

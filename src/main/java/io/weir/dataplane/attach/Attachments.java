@@ -117,14 +117,13 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. The order matters, because an old program may not
-     * find a flow that a new program has created:
+     * Replaces each attached BPF program atomically. An old program may not find the flows that a new program
+     * creates, so the reply path must be upgraded first. The order is:
      *
      * <ol>
-     * <li>Interfaces that receive replies come first. They must run the new program before any new program creates a
-     * flow.
-     * <li>Client-facing interfaces come next, because they create flows.
-     * <li>Egress hooks come last, because they only handle replies that ingress missed.
+     * <li>Target-facing interfaces, which receive replies.
+     * <li>Client-facing interfaces, which create flows.
+     * <li>Egress hooks, which handle only the replies that ingress missed.
      * </ol>
      *
      * @param listening the names of the client-facing interfaces
@@ -235,9 +234,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to each NIC whose properties have changed, because a driver checks its XDP support only
-     * when a program is attached. A driver that refused XDP may now accept it. A driver that runs XDP may be unable to
-     * handle a larger MTU, and would silently drop large packets.
+     * Reattaches the data path to NICs whose settings have changed, so that their drivers check XDP support again.
+     * Drivers check it only at attach time. After a change, XDP may have become possible. Or the MTU may now be too
+     * large for XDP, and the driver would silently drop large packets.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -259,8 +258,8 @@ public final class Attachments {
     }
 
     /**
-     * Whether a change to the NIC requires attaching XDP again. If XDP is running, only a new MTU matters, because it
-     * can break XDP. If XDP is not running, Weir retries after any change.
+     * Whether XDP must be attached again after a NIC change. A new MTU can break a running XDP program. If XDP is not
+     * running, any change is worth another attempt.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();

@@ -55,9 +55,8 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. Skipped if another Weir instance is
-     * attached on this host, because that instance may need the entries, and may have no running process to restore
-     * them.
+     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. Does nothing if another Weir instance on
+     * this host is attached, because it may need the entries. If its process is stopped, it could not restore them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts redirected XDP frames that a NIC refused, and stops redirects to that NIC. This works only while the Weir
- * process runs. While the process is down, the data path relies on the XDP features that each driver last reported.
+ * Detects failed XDP redirects, counts the lost frames, and stops redirecting to the affected NIC. Detection ends when
+ * the Weir process exits. The data path then trusts any driver that has claimed to support redirects.
  */
 public final class LostFrames implements AutoCloseable {
 

@@ -49,7 +49,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Handle loopback first. Weir itself requests TC there, so the reason "set by :xdp-mode" would be wrong.
+        // On loopback, Weir chooses TC by itself. Do not report that choice as "set by :xdp-mode".
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -93,8 +93,8 @@ public final class PacketDelayLoop {
     }
 
     /**
-     * Passes the veth's ifindex to the BPF programs; 0 means no veth. For the fragment queue, this also resets the
-     * queue's state.
+     * Writes the veth's ifindex (0: none) to a BPF map. If this veth serves as the fragment queue, the write also
+     * resets the state of that queue.
      */
     private void publish(int interfaceIndex) {
         txIndex = interfaceIndex;

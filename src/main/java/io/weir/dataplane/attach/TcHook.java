@@ -45,8 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // If Weir's clsact filters are already attached, keep using them until the next detach, because adding a TCX
-        // link would run the program twice. Older Weir versions attached filters on kernels with backported TCX.
+        // An older Weir version may have attached clsact filters although the kernel has backported TCX. Keep using
+        // those filters until the next detach, because an additional TCX link would run the program twice.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -56,8 +56,8 @@ public final class TcHook {
     }
 
     /**
-     * Returns the interfaces to search for Weir's clsact filters. Unlike TCX links, filters leave no pin in the BPF
-     * file system, so all of Weir's interfaces must be searched.
+     * Returns the interfaces that may have one of Weir's clsact filters. Unlike TCX links, these filters are not
+     * pinned, so all of Weir's interfaces are candidates.
      */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
@@ -105,8 +105,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Record that TC filters are attached. Do so even when replacing a filter, because older Weir versions kept
-            // no such record.
+            // Create the marker even if the filter already existed, because older Weir versions created no marker.
             pins.markFilters(true);
         }
     }

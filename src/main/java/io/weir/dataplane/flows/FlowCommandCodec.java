@@ -27,7 +27,7 @@ public final class FlowCommandCodec {
     /** Caps a flow's age well below 2^31 jiffies, where 32-bit time comparisons overflow. */
     private static final long MAX_AGE_JIFFIES = 1L << 30;
 
-    /** A reserved proxy number: the largest value that fits in a flow record. */
+    /** Stands for a proxy that is not configured on this node. It is the highest number that a flow can store. */
     private static final int UNKNOWN_PROXY = 0xffffff;
 
     private final Jiffies jiffies;
@@ -35,7 +35,7 @@ public final class FlowCommandCodec {
     private Map<Integer, String> knownNames = Map.of();
     private Map<String, Integer> proxyNumbers = Map.of();
 
-    /** @param proxyNames supplies an immutable map from proxy number to name; each change must create a new map */
+    /** @param proxyNames supplies the proxy names by number. The maps are cached, so they must be immutable */
     public FlowCommandCodec(Jiffies jiffies, Supplier<Map<Integer, String>> proxyNames) {
         this.jiffies = jiffies;
         this.proxyNames = proxyNames;

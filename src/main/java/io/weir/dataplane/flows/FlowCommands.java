@@ -68,8 +68,8 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     /**
-     * Looks up this node's flows, and visits them in the order of the keys. A BPF program does the lookups in batches,
-     * because a direct lookup would need a system call that copies a whole bucket for each flow.
+     * Visits the local flow of each key, in list order. A BPF program looks up the keys in batches. From user space,
+     * each lookup would cost a system call and a copy of a whole bucket.
      */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();

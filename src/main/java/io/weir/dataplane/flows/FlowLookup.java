@@ -35,7 +35,7 @@ public final class FlowLookup {
                 new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
-    /** The returned record is valid until the next call. */
+    /** Looks up a flow. The next call overwrites the returned record. */
     public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
         // Compare the client port first, because that rules out most records without allocating an object.
         Predicate<StoredFlow> isOther = stored -> stored.clientPort() != client.port()

@@ -82,7 +82,7 @@ public final class FlowTable {
         }
     }
 
-    /** Returns the age of each proxy's oldest flow. Closing flows count too, because they still need NAT. */
+    /** Returns the age of each proxy's oldest flow. Includes flows that are closing, as they still need NAT. */
     public Map<Integer, Duration> oldestFlows() {
         long now = new Counters(maps).jiffies();
         Map<Integer, Duration> oldest = new HashMap<>();
@@ -143,8 +143,7 @@ public final class FlowTable {
 
         TrackedFlow read(StoredFlow stored) {
             boolean isOpen = stored.isOpen();
-            // Do not use lambdas that capture variables here. They are slow to create, because Weir runs without the
-            // C2 JIT compiler.
+            // Avoid capturing lambdas here. Weir runs without the C2 JIT compiler, so they are slow to create.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

@@ -32,7 +32,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** A flow that awaits the ACK of its PROXY header stops delaying a drain after this idle time. */
+    /** If a target has not acknowledged a flow's PROXY header, a drain ignores the flow after this idle time. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -63,8 +63,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Counts the half-open flows from one proxy to a target. This needs a table scan, and scans are rate-limited. If
-     * the limit prevents a scan, the result includes the flows from all proxies.
+     * Counts the half-open flows from one proxy to a target by scanning the flow table. If it is too soon for another
+     * scan, returns the target's total over all proxies instead.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -96,8 +96,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a flow has been idle for so long that a drain should ignore it. For example, a failover during the
-     * handshake can leave a flow with an unacknowledged PROXY header in the table for hours.
+     * Whether a drain should stop waiting for this idle flow. Such a flow can linger for hours, for example if a
+     * failover interrupted its handshake before the target acknowledged the PROXY header.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** Entries from peers are backdated by this much. Otherwise they would look new, and be sent back to the peers. */
+    /** A peer's entry is stored as if it had changed this long ago, so that this node does not replicate it back. */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

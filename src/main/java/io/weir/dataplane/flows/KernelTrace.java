@@ -136,7 +136,7 @@ final class KernelTrace implements Inspection.Trace {
         if (action == DiagnosisAbi.TRACE_DROPPED) {
             return Verdict.DROPPED;
         }
-        // FORWARDED also covers packets that are sent back to their sender, and packets that pass the egress hook.
+        // A packet counts as forwarded if it was sent out (even back to its sender), or has passed the egress hook.
         return isSent || hook == DiagnosisAbi.TRACE_EGRESS ? Verdict.FORWARDED : Verdict.PASSED;
     }
 

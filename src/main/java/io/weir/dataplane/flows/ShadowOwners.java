@@ -92,8 +92,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Records the id of a peer's flow table. Ignores a new peer if the peer map is full; this node stores no flows of
-     * such a peer anyway.
+     * Records the id of a peer's flow table. Does nothing if the map has no room for this peer. That is harmless,
+     * because the peer's flows are then not stored either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

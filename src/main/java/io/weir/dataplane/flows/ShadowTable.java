@@ -144,7 +144,7 @@ public final class ShadowTable implements Shadows {
         Optional<Integer> owner = owners.known(from);
         Optional<Integer> newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // both peers must be in the owner map; otherwise the next full sync reassigns the flows
+            return; // a peer is missing from the owner map; the next full sync will reassign the flows
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.get(), flow, sources);

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the targets of the flows that were replicated from peers. Such a target must stay in the data path, even if it
- * was removed from the configuration. The flow table is scanned on demand, in a background thread.
+ * Scans the flow table for targets that replicated flows still use. The data path must keep these targets, even after
+ * the operator removes them from the configuration. The scan runs on demand, in a background thread.
  */
 public final class ShadowTargets implements AutoCloseable {
 
@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that had no replicated flows in the last scan. Storing the idle targets instead of the
-     * busy ones keeps the set bounded, because peers may use any number of other targets.
+     * The configured targets that had no replicated flows in the last scan. A set of the busy targets could grow
+     * without limit, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

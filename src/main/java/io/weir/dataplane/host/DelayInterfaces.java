@@ -24,7 +24,7 @@ public enum DelayInterfaces {
     /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The byte limit of the veth's queue. It is never reached, as Weir queues at most 512 fragments of 64 KiB. */
+    /** The veth's queue limit. It is twice the most that Weir ever queues: 512 fragments of 64 KiB. */
     private static final int QUEUE_BYTES = 64 << 20;
 
     /** The names of the veth pair's two interfaces end in {@code number} and {@code number + 1}. */

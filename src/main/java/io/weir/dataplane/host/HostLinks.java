@@ -68,11 +68,10 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         Set<Integer> tagged = all.stream()
                 .filter(link -> link.isKind(VLAN))
                 .map(NetworkLink::lower)
-                // Find the tag-stripping interfaces that have a VLAN device, either directly or on their bond or
-                // bridge.
+                // 0 means that the VLAN's parent interface is in another network namespace.
                 .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
-        // Find the interfaces that strip VLAN tags and lie under a VLAN device, directly or via a bond or bridge.
+        // Find the interfaces that strip VLAN tags and carry a VLAN. The VLAN may be on their bond or bridge.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -119,9 +118,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * Returns the keys of the map {@code local_macs}. Each key is a pair of an interface index and a MAC address. An
-     * interface's index is paired with its own MAC, and with the MACs of the interfaces stacked on it. Index 0 stands
-     * for any interface, and is paired with every MAC.
+     * Returns the (ifindex, MAC) keys of the map {@code local_macs}. An interface accepts its own MAC and the MACs of
+     * devices on top of it, such as VLANs. Every MAC is also listed under ifindex 0, which means any interface.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();

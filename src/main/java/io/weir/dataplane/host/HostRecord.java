@@ -32,7 +32,7 @@ public final class HostRecord {
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** The maximum file size. The entries for thousands of interfaces fill only a tenth of it. */
+    /** The file size limit. It is ten times what a host with thousands of interfaces needs. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
@@ -82,7 +82,7 @@ public final class HostRecord {
                 entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> entry.subject().matches(INTERFACE);
             case DelayInterfaces.KIND -> DelayInterfaces.isValid(this, entry);
-            default -> true; // an unknown kind comes from another Weir version, and is never acted on
+            default -> true; // written by another Weir version; harmless, because this version never uses it
         };
         if (!isValid) {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
@@ -104,7 +104,7 @@ public final class HostRecord {
             throw new DataplaneException(
                     "the data path under " + pins.root() + " " + elsewhere.get() + ", or set another :pin-path", 0);
         }
-        // The data path is no longer attached in the recorded namespace, so all entries are obsolete.
+        // The entries are obsolete: they describe a network namespace that the data path has left.
         entries.clear();
         store();
     }

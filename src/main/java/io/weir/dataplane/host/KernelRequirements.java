@@ -41,8 +41,8 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
     }
 
     /**
-     * Returns an error message that blames the kernel for rejecting a BPF program. Returns empty if a missing
-     * capability could be the cause.
+     * Returns the error message for a BPF program that this kernel cannot load. Returns empty if this process lacks a
+     * capability, because the kernel may then not be at fault.
      */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()

@@ -15,17 +15,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The sets of pinned BPF maps, one directory per set. A directory is named after the hash of the map layouts (the ABI).
- * A suffix gives its state. The arrows show what a new process does after an interrupted migration:
+ * Manages the directories of pinned BPF maps. Each directory holds one set of maps. Its name is the hash of
+ * the map layouts (the ABI), plus a suffix for its state. Renaming the directory changes the state atomically.
  *
  * <pre>
- * HASH_making  not complete: no attached program uses it                  → removed
- * HASH_next    complete: programs are being switched to this set          → the switch is finished
- * HASH         complete: all programs use it
- * HASH_old     its flows are all in another set by now                    → removed
+ * directory    state                                    recovery after a crash
+ * HASH_making  incomplete and unused                    remove it
+ * HASH_next    programs are being switched to it        finish the switch
+ * HASH         all programs use it                      none needed
+ * HASH_old     its flows were copied to another set     remove it
  * </pre>
- *
- * A set changes its state when its directory is renamed. Such a rename is atomic in the BPF file system.
  */
 public record MapSets(Path root) {
 

@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * A neighbour is probed if its last confirmation is older than this. Weir checks the neighbours every 15 s, so it
-     * notices a changed MAC within 30 s.
+     * Every 15 s, Weir probes the neighbours whose MAC address has not been confirmed for this long. A changed MAC
+     * address is thus noticed within two rounds (30 s).
      */
     private static final int MAX_AGE_SECONDS = 12;
 

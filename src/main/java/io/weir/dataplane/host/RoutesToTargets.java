@@ -22,7 +22,7 @@ public final class RoutesToTargets implements AutoCloseable {
             .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
             .toList();
 
-    /** A route's source address, and the target's subnet if this host has an address in that subnet. */
+    /** A route to a target. {@code network} is the subnet that this host shares with the target, if any. */
     public record Route(IpAddress source, Optional<Cidr> network) {
 
         public boolean isInNetwork(IpAddress address) {
@@ -38,7 +38,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /** Returns the route to a target, even if the target is on this host. IPv4/IPv6 translation needs such routes. */
+    /** Like {@link #to}, but also finds a route to a target on this host. Needed for IPv4/IPv6 translation. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sets sysctls on the macvlans, VLANs and bridges on top of Weir's interfaces. These devices need the sysctls too,
- * because they can receive packets that the data path passes to the kernel. New devices can appear at any time; for
- * example, keepalived creates macvlans whenever it starts.
+ * Sets the forwarding and route_localnet sysctls on macvlans, VLANs and bridges that are stacked on Weir's interfaces.
+ * When the data path passes a packet to the kernel, one of these devices may receive it. New devices can appear at any
+ * time; for example, keepalived creates macvlans whenever it starts.
  */
 public final class StackedDevices {
 
@@ -72,9 +72,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether the device is one of keepalived's macvlans. Enabling {@code route_localnet} on these is safe: they are in
-     * private mode, so the data path sees all their packets and drops spoofed loopback addresses. On a bridge or an
-     * ordinary macvlan, packets can bypass the data path.
+     * Whether the device is a macvlan of keepalived. Only these stacked devices may get {@code route_localnet}, which
+     * is safe only if the data path can drop all spoofed loopback packets. keepalived's macvlans are in private mode,
+     * so no packet bypasses the data path. That is not true of bridges or other macvlans.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -20,10 +20,10 @@ import java.util.stream.Stream;
 /**
  * Changes the sysctls that the data path needs, and restores them on detach.
  *
- * <p>It enables forwarding on each interface, for BPF route lookups. It enables {@code route_localnet} for targets in
- * 127.0.0.0/8, so that other hosts can reach them.
+ * <p>BPF route lookups need IP forwarding on each interface. Targets in 127.0.0.0/8 need {@code route_localnet} to be
+ * reachable from other hosts.
  *
- * <p>If several Weir instances share a host, each records the original values, and the last to detach restores them.
+ * <p>Several Weir instances may share a host. Each records the original values; the last to detach restores them.
  *
  * @param report receives one message for each sysctl that is changed
  */
@@ -62,9 +62,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Enables IPv6 forwarding on this interface, and also {@code conf/all/forwarding}, which the kernel requires.
-     * Writing {@code conf/all} overwrites the value of every interface, so all previous values are recorded first. Note
-     * that a forwarding interface ignores router advertisements unless {@code accept_ra} is 2.
+     * Enables IPv6 forwarding on an interface. The kernel also requires {@code conf/all/forwarding}. Setting that
+     * changes every interface, so this method first saves their old values. As a side effect, the interfaces ignore
+     * router advertisements unless {@code accept_ra} is 2.
      */
     public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -101,8 +101,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}. Without it, a
-     * reply from 127.0.0.1 would trigger an ARP request with the sender 127.0.0.1, which neighbours ignore.
+     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}, so that the
+     * kernel never uses 127.0.0.1 as the sender of an ARP request. Neighbours would ignore such a request.
      */
     public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
@@ -111,8 +111,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Restores {@code route_localnet}. Call this before detaching the data path. While the sysctl is on, only the data
-     * path keeps other hosts from sending packets directly to this host's loopback addresses.
+     * Restores the sysctl {@code route_localnet}. Call this before detaching the data path. Otherwise other hosts could
+     * reach this host's loopback addresses, because the data path would no longer drop their packets.
      *
      * @param interfaceName the interface, or empty for all interfaces
      */
@@ -138,9 +138,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Creates an interface with forwarding enabled. For IPv6, temporarily sets {@code conf/default} so that the new
-     * interface inherits the setting. Enabling IPv6 forwarding on an existing interface would make the kernel drop all
-     * default routes learned from router advertisements.
+     * Creates an interface with forwarding enabled. IPv6 forwarding cannot safely be enabled afterwards: the kernel
+     * would drop all default routes learned from router advertisements. So this method briefly enables it in {@code
+     * conf/default}, and the new interface inherits it.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {
@@ -248,8 +248,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Copies a sysctl's original value from another Weir instance's record. The last instance to detach restores the
-     * sysctl, so every instance needs that value.
+     * If another Weir instance has changed this sysctl, copies the original value that it saved. Every instance needs
+     * that value, because the last one to detach restores the sysctl.
      */
     private void inherit(String path) {
         record.others().stream()

@@ -59,7 +59,7 @@ final class AccessLists {
     /**
      * Deletes all access lists except those with the given ids.
      *
-     * @param isComplete false if the BPF map may hold lists that are missing from {@code writtenIds}
+     * @param isComplete true if {@code writtenIds} is known to include every list in the BPF map
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {

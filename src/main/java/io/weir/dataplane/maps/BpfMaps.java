@@ -3,7 +3,7 @@ package io.weir.dataplane.maps;
 
 import io.weir.linux.bpf.BpfMap;
 
-/** The maps of a data path, by name. A class that is given the maps must not close them, and must not outlive them. */
+/** Looks up BPF maps by name. The maps are borrowed: do not close them, or use them after their owner is closed. */
 public interface BpfMaps {
 
     /** Throws if there is no such map. */

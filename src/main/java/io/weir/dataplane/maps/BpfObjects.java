@@ -244,8 +244,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
 
     private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> wanted) {
         BpfObject object;
-        // Opening an object file briefly takes megabytes of heap. Startup loads several objects in parallel, so open
-        // them one at a time to keep the heap small.
+        // Opening an object file briefly needs megabytes of heap. The lock keeps the parallel loads at startup from all
+        // needing that memory at once.
         synchronized (opening) {
             object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }

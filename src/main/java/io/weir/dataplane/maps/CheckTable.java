@@ -16,12 +16,11 @@ import java.util.Optional;
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Registers a health check that will connect from the local port {@code ownPort} to the target. With direct server
-     * return, clients' packets reach the target still addressed to the VIP. The data path rewrites the check's packets
-     * so that they are addressed to the VIP too. See {@code bpf/output/check.h}.
+     * Registers a health check of a direct server return target. The data path then readdresses the check's packets to
+     * the VIP, so that they look like client traffic. See {@code bpf/output/check.h}.
      *
-     * @param client the source address of the rewritten packets; needed only if the target and the VIP differ in IP
-     *     version
+     * @param ownPort the check's local port
+     * @param client the packets' new source address; needed only if the target and the VIP differ in IP version
      */
     public void put(
             int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {

@@ -15,7 +15,7 @@ import java.util.function.IntPredicate;
  */
 final class ConnectionTable {
 
-    /** A cleanup can take tens of milliseconds, so it handles up to this many removed targets and listeners. */
+    /** The number of removals that triggers a cleanup. Cleanups are batched, as one can take tens of milliseconds. */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;

@@ -300,13 +300,13 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     }
 
     /**
-     * Reads the flow table's usage for the metric {@code lb_table_entries}.
-     *
-     * <p>"flows" counts each established connection twice, once per direction. An idle or deleted connection is counted
-     * until its record is removed from the table.
-     *
-     * <p>"half_open_flows" has one entry for each TCP handshake and each {@code :per-datagram} flow. This count is a
-     * few seconds old, because it comes from the last expiry scan.
+     * Returns the two values of the metric {@code lb_table_entries}:
+     * <ul>
+     * <li>"flows": two entries per established connection, one for each direction. This includes idle and deleted
+     *     connections that are still in the table.
+     * <li>"half_open_flows": one entry per TCP handshake or {@code :per-datagram} flow. The expiry scan updates this
+     *     value every few seconds.
+     * </ul>
      */
     @Override
     public Map<String, Table> tables() {

@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list
- * starts with two counts: active targets and draining targets. Next come the active targets, then the draining targets,
- * which still serve their UDP flows. If there is room, the weights of the active targets follow.
+ * The BPF map {@code members} holds a list of targets for each Maglev table (see {@code bpf/select/members.h}):
+ * <pre>active count | draining count | active targets | draining targets | weights of active targets</pre>
+ * The weights are omitted if they do not fit. Draining targets are listed because they keep their UDP flows.
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A Maglev table is 16 times as long as its target list: 160 slots give room for about 10 list entries. */
+    /** A target list has room for one entry per 16 slots of its Maglev table. */
     private static final int SLOTS_PER_ENTRY = 16;
 
-    /** A Maglev table needs this many slots to get a target list. The data path scans smaller tables directly. */
+    /** Maglev tables with fewer slots get no list of their targets. The data path scans the table itself instead. */
     private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */
@@ -78,7 +78,7 @@ final class MemberLists implements AutoCloseable {
         return Arrays.copyOf(targets, found);
     }
 
-    /** Returns each target's number of slots in the Maglev table, scaled to 16 bits, and resets {@link #counts}. */
+    /** Converts the targets' Maglev slot counts to 16-bit weights, and clears {@link #counts}. */
     private short[] takeWeights(int[] targets) {
         int most = 0;
         for (int target : targets) {

@@ -6,7 +6,7 @@ import io.weir.linux.bpf.MappedArray;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The memory-mapped map {@code ports}, with four bits per port and sixteen ports per word. */
+/** Accesses the BPF map {@code ports} through mmap. Each port has 4 bits, so a 64-bit word holds 16 ports. */
 final class PortTable implements AutoCloseable {
 
     private static final long BITS = (1L << Abi.PORT_BITS) - 1;

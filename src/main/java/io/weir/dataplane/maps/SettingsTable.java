@@ -57,8 +57,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the actual number of buckets in the flow table. Existing flow limits are updated only if this
-     *     number matches {@code sizes}
+     * @param buckets the flow table's actual bucket count. If it differs from {@code sizes.buckets()}, the table keeps
+     *     its old flow limits
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
@@ -92,8 +92,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry until {@link #resumeExpiry}. The pause lasts at most {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, the
-     * longest that the data path accepts. {@code now} is in jiffies.
+     * Pauses flow expiry until {@link #resumeExpiry} is called. The data path limits a pause to {@link
+     * NodeAbi#EXPIRY_PAUSE_SECONDS}. {@code now} is in jiffies.
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         long until = now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1;
@@ -193,8 +193,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit mask of the interfaces that strip VLAN tags or belong to a bond; see the map {@code links}
-     * @param slots a small cache of the map {@code local_macs}, indexed by {@link Abi#localMacSlot}
+     * @param special a bit mask that marks bond members and interfaces that strip VLAN tags; see the map {@code links}
+     * @param slots a small cache of this host's MAC addresses ({@code local_macs}), indexed by {@link Abi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {
         write(Settings.SPECIAL_INTERFACES, special);

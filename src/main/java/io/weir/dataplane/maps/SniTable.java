@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Notes that some SNI counters may now be unused. They are deleted later, when an SNI route changes. A reload
-     * removes all listeners before it removes routes, so it needs only one cleanup.
+     * Schedules a cleanup of unused SNI counters for the next change to an SNI route. A reload removes listeners before
+     * routes, so one cleanup covers all the removed listeners.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

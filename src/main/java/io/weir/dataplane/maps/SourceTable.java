@@ -30,10 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /**
-     * An index returned by {@link #number} is not reused for this long, so that the caller has time to write it to a
-     * BPF map.
-     */
+    /** How long {@link #number} reserves the index that it returns, so that the caller can write it to a BPF map. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -52,7 +49,7 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Use this constructor only to add a few addresses, because the resulting table never frees an entry. */
+    /** Creates a table that never frees an entry. Such a table is suitable for adding only a few addresses. */
     public SourceTable(BpfMaps maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }

@@ -55,10 +55,10 @@ public final class TargetTable {
     }
 
     /**
-     * Stores the route to a target, for flows with source NAT.
+     * Stores a target's source NAT address and subnet size.
      *
-     * @param source the source address to use for this target, as an index in the {@link SourceTable}
-     * @param networkBits the prefix length of the target's network, or 0 if this host is not in that network
+     * @param source the index of the source address in the {@link SourceTable}
+     * @param networkBits the prefix length of the subnet that this host shares with the target; 0 if there is none
      */
     public void putRoute(int index, int source, int networkBits) {
         MemorySegment value = targets.get(index);

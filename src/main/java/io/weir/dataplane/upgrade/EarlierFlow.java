@@ -41,8 +41,8 @@ public record EarlierFlow(
         Translation translation) {
 
     /**
-     * The fields of {@code struct flow} for full NAT, direct server return and the PROXY protocol. {@code source} is an
-     * index into the map of source addresses. An upgrade copies that map too, so the index stays valid.
+     * A flow's state for full NAT, direct server return and the PROXY protocol. {@code source} is the index of its
+     * source address. The index stays valid in an upgrade, because the map of source addresses is copied too.
      */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 

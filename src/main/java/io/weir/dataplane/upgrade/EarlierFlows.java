@@ -19,7 +19,7 @@ interface EarlierFlows {
     /** Whether this flow is still established in the pre-upgrade maps. Returns true if that is unknown. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** Returns a reader without tables, for a new data path that shares the old flow table and so copies no flows. */
+    /** Returns an empty reader. Used if an upgrade keeps the old flow table, so that there are no flows to copy. */
     static EarlierFlows none() {
         return new PairedFlows(Map.of());
     }

@@ -25,8 +25,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues. Java does not write the
- * flows directly. It sends commands to the new BPF programs, which insert and count the flows. There are three steps:
+ * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues. Java sends each
+ * flow to the new BPF programs, which insert and count it. There are three steps:
  *
  * <ol>
  *   <li>A first pass copies everything.
@@ -34,11 +34,11 @@ import java.util.function.Predicate;
  *   <li>A second pass copies the flows that began or closed since the first pass.
  * </ol>
  *
- * <p>The second pass does not copy established flows again, because that could revive a flow that ended after the
- * switch. So the new table may miss the changes to an established flow between the first pass and the switch.
+ * <p>Step 3 does not copy established flows again, because it could revive a flow that has just ended. Changes
+ * to these flows between steps 1 and 2 may therefore be lost.
  *
- * <p>Flow expiry is paused during the copy. That is not possible if the old maps belong to another Weir version. Flows
- * can then expire in the old maps, and {@link #closeEnded} closes their copies.
+ * <p>Flow expiry is paused during the copy, but another Weir version's expiry cannot be paused. If a flow
+ * expires in the old maps, {@link #closeEnded} closes its copy.
  */
 final class Migration {
 
@@ -146,22 +146,22 @@ final class Migration {
                 .orElse(0L);
     }
 
-    /** Copies all maps except for flows and counters. Call this before any BPF program starts to use the new maps. */
+    /** Copies the maps other than flows and counters. Must run before any BPF program uses the new maps. */
     void copyMaps() {
         hasCopiedMaps = true;
         mapCopies.forEach(copy -> lost += copy.copyAll());
     }
 
-    /** Copies the flows to the new table. An existing copy is overwritten only if its state is outdated. */
+    /** Copies the flows to the new table. A flow that is already there is overwritten only if its state is stale. */
     void copyFlows() {
-        // Skip ended flows (state REPLACED). But copy flows deleted by an operator, whose packets must still be
-        // rejected.
+        // The state REPLACED marks an ended flow. Copy such a flow only if an operator deleted it, because Weir must
+        // keep rejecting its packets.
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
     /**
-     * Copies the replicas of the peers' flows. A live peer would resend them, but a peer that dies during the upgrade
-     * cannot. Call this after {@link #copyFlows}, so that this node's own flows come first if the new table is small.
+     * Copies the replicas of the peers' flows, in case a peer dies during the upgrade and cannot resend them. Call
+     * {@link #copyFlows} first, so that replicas cannot crowd this node's own flows out of a small table.
      */
     void copyReplicas() {
         LongSupplier clock = clock();
@@ -183,8 +183,8 @@ final class Migration {
     }
 
     /**
-     * Repeats recent flow takeovers in the new table. While the old table is being copied, a packet can make this node
-     * take over a peer's flow there. The peers are told of the new owner, so the new table must agree.
+     * Marks recently active flows as this node's own in the new table. This node may have taken over a peer's flow, and
+     * told the peers, after the flow was copied. The new table would then still name the old owner.
      *
      * @param since a time just before the copying began, in jiffies
      */
@@ -203,7 +203,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Call this before any BPF program starts to use the new maps. */
+    /** Copies the counters. Call this before BPF programs use the new maps, or their counts would be overwritten. */
     void copyCounts() {
         counterCopies.forEach(MapCopy::copyCounts);
     }
@@ -252,11 +252,11 @@ final class Migration {
     }
 
     /**
-     * Closes flows that ended during the upgrade. Such a flow is in the new table, but no longer in any old table. Call
-     * {@link #complete} on all migrations first.
+     * Closes the copies of flows that ended during the upgrade. A flow has ended if no old table contains it any more.
+     * Call {@link #complete} on all migrations first.
      *
-     * <p>Does nothing if the new table was already in use before the copy. Flows that began in the new table would then
-     * be closed by mistake.
+     * <p>Does nothing if the new table was in use before the copy. Such a table has live flows that were never in an
+     * old table.
      *
      * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

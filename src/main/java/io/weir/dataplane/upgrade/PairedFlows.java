@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedFlows implements EarlierFlows {
 
     /**
-     * An established flow counts as busy if its client sent a packet within this many seconds. For a busy flow, the
-     * lookup of the reply entry is skipped to save time.
+     * Each flow has a client entry and a reply entry. To save time, an established flow's reply entry is not read if
+     * the client has sent a packet within this many seconds.
      */
     private static final long BUSY_SECONDS = 10;
 
@@ -85,7 +85,7 @@ final class PairedFlows implements EarlierFlows {
                     EarlierFlow.UNCOUNTED,
                     EarlierFlow.Translation.NONE);
             int owner = values.field("owner").getInt(value);
-            if (owner != 0) { // owner 0 marks a removed replica
+            if (owner != 0) { // skip deleted replicas, whose owner is 0
                 consumer.accept(replica, owner);
             }
         });
@@ -179,8 +179,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(values.field("proxy"), entry),
                     values.field("target").getInt(entry),
-                    // Read the low bytes of the ACK number. The old format stores them in the reply entry's "proxy"
-                    // field.
+                    // In the old format, a reply entry reuses its "proxy" field for the ACK number's low bytes.
                     replied ? number(values.field("proxy"), value) : 0,
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,

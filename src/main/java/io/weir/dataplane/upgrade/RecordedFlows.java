@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * Matches the flow record layout of Weir's second release, written as "name:size" for each field. Builds without
-     * SNI routing have zero padding in place of "scales". An upgrade reads only fields that have not moved since.
+     * The flow record layout of Weir's second release, as "name:size" pairs. The last byte is zero padding in builds
+     * without SNI routing. The fields that an upgrade reads have the same offsets in the current layout.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -61,8 +61,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether a flow record has the current layout, or that of Weir's third release. The third release lacks only the
-     * field {@code probes}, which an upgrade does not read.
+     * Whether an old flow record can be read with the current layout. The field {@code probes} may be missing, as in
+     * Weir's third release, because an upgrade does not read it.
      */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());

@@ -33,7 +33,7 @@ record StructCopy(List<Piece> pieces) {
                 .toList());
     }
 
-    /** If an array's length changed, copies the common elements. If a number's width changed, copies its low bytes. */
+    /** Creates a copier from an old struct layout to a new one. Arrays and numbers are truncated if they do not fit. */
     static StructCopy of(Btf.Struct before, Layout layout, Set<String> skipped) {
         List<Piece> pieces = new ArrayList<>();
         for (Field field : layout.fields()) {
@@ -46,8 +46,8 @@ record StructCopy(List<Piece> pieces) {
     }
 
     /**
-     * Whether a number can be copied to a field of another width by copying its first bytes. This works if the old
-     * field is a little-endian integer, and the new field is a little-endian integer or a byte array.
+     * Whether an integer can be copied although its width has changed. The copy takes the first bytes, so both fields
+     * must be little-endian. The new field may also be a byte array.
      */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()

@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * A safety margin for the lag of the BPF clock. A {@link Migration} copies all flows, and then those that were
-     * created in the meantime. That second pass looks this much further back.
+     * A {@link Migration} makes a second pass over the flows created since its first pass began. That start time is
+     * moved back by this many seconds, because the BPF clock can lag.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -128,8 +128,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program to create its maps. refusal() does that and returns any load error. Ignore the
-            // error, because only SNI routes need the program.
+            // refusal() loads the SNI program, which creates the SNI maps. A load error can be ignored here, because it
+            // affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -199,7 +199,7 @@ public final class Takeover implements AutoCloseable {
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects, sizes);
             }
-            begin(jiffies); // write the settings again, because copyMaps() has replaced them with the old ones
+            begin(jiffies); // restore the new settings, which copyMaps() has overwritten
             pauseExpiry(sources, jiffies);
             newest.copyFlows();
             if (sizes.shadows() > 0) {
@@ -284,9 +284,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer keeps such
-     * flows for a while, unless the table is at least half full. To make the table look full, this method temporarily
-     * sets the high watermark to 0.
+     * Makes the expiry timer free deleted and timed-out flows now, so that the live flows fit into a smaller table. The
+     * timer frees such flows early only if the table is at least half full. This method simulates a full table by
+     * temporarily setting the high watermark to 0.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);
@@ -305,9 +305,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Estimates the kernel memory of the maps. A hash map needs 48 bytes per element besides key and value, and 16
-     * bytes per bucket. A map that is not preallocated grows as it fills. Each of its elements needs 8 more bytes, and
-     * is rounded up to a size class of the kernel's allocator.
+     * Estimates the kernel memory of the maps. A hash map's overhead is 48 bytes per element and 16 per bucket. Without
+     * preallocation, the kernel allocates each element on demand. It then adds 8 bytes, and rounds up to the
+     * allocator's next size class.
      */
     private static final class MemoryEstimate {
 

@@ -20,10 +20,10 @@ import java.util.Set;
 /**
  * Describes how a target's health, circuit breaker and drain currently reduce its configured weight.
  *
- * @param halfOpenShare the fraction of its weight that the target gets while its circuit is half-open
- * @param recoveryPercent the percentage of its weight that the target gets during slow start; otherwise 100
+ * @param halfOpenShare the weight factor while the circuit is half-open
+ * @param recoveryPercent the weight in percent during slow start; otherwise 100
  * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt whether the target is only presumed unhealthy, and why
+ * @param doubt why the target counts as unhealthy without having failed this node's checks; otherwise NONE
  */
 public record Adjustment(
         List<Exclusion> exclusions,

@@ -13,14 +13,14 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * An update of the state that cluster nodes share about targets: health, circuit breakers, drains and overrides.
+ * An update of the cluster-wide target state: health, circuit breakers, drains and overrides.
  *
- * @param self this node's id. The update can include state that this node reported itself
- * @param counts the number of connections that each peer still has to each drained target
+ * @param self this node's id, to recognize its own reports in the update
+ * @param counts each peer's remaining connections to each drained target
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that this node has stopped sharing. The engine first discards all state of these
- *     kinds that came from peers, and then applies this update
- * @param names gives each node's display name
+ * @param unshared the kinds of state, such as health, for which sharing was turned off. The engine discards the peers'
+ *     reports of these kinds before it applies the update
+ * @param names returns a node's display name
  */
 public record ClusterUpdate(
         NodeId self,

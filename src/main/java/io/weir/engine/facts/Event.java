@@ -71,7 +71,7 @@ public sealed interface Event {
     /** The host name must be normalized as in {@link SniRoute}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
-    /** Attaches or detaches the data path, regardless of listeners. Only another such command reverses this. */
+    /** Manually attaches or detaches interfaces. This overrides the configuration until the operator reverses it. */
     record SetAttached(List<String> interfaces, boolean attached) implements Command {
         public SetAttached {
             interfaces = List.copyOf(interfaces);
@@ -141,8 +141,8 @@ public sealed interface Event {
         /**
          * Merges this event with an older queued event of the same type. By default, the older event is discarded.
          *
-         * <p>The engine's queue keeps such events in order, but merges them in any grouping. So the merge must be
-         * associative: {@code c.after(b.after(a))} must have the same effect as {@code c.after(b).after(a)}.
+         * <p>The merge must be associative. If the events a, b and c arrive in that order, the queue may compute either
+         * {@code c.after(b.after(a))} or {@code c.after(b).after(a)}.
          */
         default Fact after(Fact earlier) {
             return this;

@@ -24,13 +24,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code :failback false}: once a backup has replaced a failed target, this class drains the failed target.
- * Drains are saved and shared with peers, so the target stays out of service across restarts and on all nodes. The
- * drain ends when the operator cancels it, or when no backup can replace the target any longer.
+ * Implements {@code :failback false}, which keeps traffic on a backup even after the primary target recovers.
  *
- * <p>A peer with an older Weir version sees such a target as an ordinary drained target.
+ * <p>This class drains the failed primary, because a drain survives restarts and applies on all nodes, even those with
+ * older Weir versions. The drain lasts until the operator cancels it or no backup is available.
  *
- * <p>If a discovery source removes a failed target and lists it again later, the target can get traffic again.
+ * <p>Limitation: the primary can get traffic again if service discovery removes it and later adds it back.
  */
 public final class Failovers {
     private final State state;
@@ -44,8 +43,8 @@ public final class Failovers {
     }
 
     /**
-     * Implements {@code :failback false}. Drains a target when a backup replaces it, and undrains the target when it is
-     * needed again. Returns the same state object if nothing changes.
+     * Drains the targets that have failed over to a backup, and undrains those that are needed again. Returns {@code
+     * state} itself if nothing changes.
      *
      * @param planned the proxies, with the weights computed for this state
      */
@@ -70,8 +69,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // Undrain the targets that are needed again. A target can be in several groups, but has only one drain state.
-        // So keep it drained while any of its groups has failed over to a backup.
+        // Undrain the targets that are needed again. A drain applies to all groups, so skip a target if a backup still
+        // replaces it in another group.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }
@@ -103,8 +102,8 @@ public final class Failovers {
     }
 
     /**
-     * Whether to drain a failed target on all nodes. If nodes share health results, a failed check counts only once a
-     * peer confirms it.
+     * Whether the target has failed, and must be drained on all nodes. If the nodes share health results, one node's
+     * failed check is not enough: a peer must confirm the failure.
      */
     private boolean hasFailedForAll(ProxyTarget target) {
         boolean decidesAlone = state.drainingPeers().isEmpty()

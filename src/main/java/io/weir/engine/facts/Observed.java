@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * The observed state of the host and its network.
  *
  * @param paths the interface that leads to each target
- * @param former each name's earlier addresses. Weir keeps their health and drain state, in case DNS returns them again
+ * @param former the old addresses of each DNS name. They keep their health and drain state in case they return
  * @param sources the discovered targets, keyed by their source, such as {@code file:web.json}
  */
 public record Observed(

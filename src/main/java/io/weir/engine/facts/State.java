@@ -26,11 +26,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The engine's complete state. After a restart, the configuration and the interfaces are absent at first.
+ * The engine's complete state. A newly started engine has no configuration and no interfaces yet.
  *
  * @param desired the configuration, including all runtime changes
  * @param overrides the interfaces that the operator attached (true) or detached (false)
- * @param adjustments how {@code conditions} currently changes the targets' weights
+ * @param adjustments the weight changes that result from the targets' health, drains and circuit breakers
  */
 public record State(
         Optional<Desired> desired,
@@ -63,7 +63,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            // Restore a peer's drain only if this node had applied it before the restart.
+            // Restore a cluster-wide drain only if the saved local state also shows the target as drained.
             if (conditions.isDrained(target)) {
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }
@@ -234,7 +234,7 @@ public record State(
         return new State(desired, overrides, observed, upToDate, next, peers, checks, steering);
     }
 
-    /** Returns the targets that match neither a configured address nor a current or former DNS result. */
+    /** Returns the targets that are not configured. A host name's current and former addresses count as configured. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
         return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
                 .orElse(Set.of());

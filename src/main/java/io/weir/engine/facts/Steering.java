@@ -5,12 +5,10 @@ import io.weir.model.Endpoint;
 import java.util.Map;
 
 /**
- * Temporary weights for the new connections of one proxy, while {@code weir rebalance} runs. They are neither stored
- * nor sent to peers.
+ * Temporary weights for a proxy's new connections during {@code weir rebalance}. They are neither stored nor sent to
+ * peers. They stop applying to a target group if a failure or a drain changes the group's normal weights.
  *
- * @param byWeights maps a target group's normal weights to its temporary weights, for example {a=50, b=50} to {a=20,
- *     b=80}. If a failure or a drain changes the normal weights, the lookup finds nothing, and the group stops using
- *     temporary weights
+ * @param byWeights maps a group's normal weights to its temporary weights, for example {a=50, b=50} to {a=20, b=80}
  */
 public record Steering(Map<Map<Endpoint, Integer>, Map<Endpoint, Integer>> byWeights) {
 

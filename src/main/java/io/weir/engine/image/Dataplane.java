@@ -24,10 +24,10 @@ public interface Dataplane extends AutoCloseable {
     void tidy();
 
     /**
-     * Loads the BPF programs for SNI routing, unless they are already loaded. If the kernel refuses the programs, SNI
-     * routes can still be written to the maps, but listeners with SNI routes then accept no connections.
+     * Loads the BPF programs for SNI routing, if necessary. Without these programs, listeners with SNI routes accept no
+     * connections. Writing the routes to the maps works either way.
      *
-     * @return why the kernel refuses the programs, with advice; empty on success
+     * @return an error message with advice if the kernel rejects the programs; empty on success
      * @throws DataplaneException if loading fails for another reason
      */
     Optional<String> loadDelayedBinding();

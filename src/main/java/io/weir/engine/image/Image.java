@@ -195,8 +195,8 @@ public record Image(
      *     connections
      * @param guarded the interfaces that drop packets addressed directly to a target
      * @param maxConnections maps a target's index to its connection limit
-     * @param retiring the interfaces that stay attached only until their connections end. The key is the interface
-     *     index. The value has the ids of the proxies that listened there and still exist
+     * @param retiring the interfaces that will be detached when their connections end. Maps each interface index to the
+     *     ids of the existing proxies that used to listen on it
      */
     public record Parameters(
             Settings.Timeouts timeouts,

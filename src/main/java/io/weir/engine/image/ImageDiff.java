@@ -15,12 +15,12 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * Computes the writes that change the installed map contents into the desired ones. The writes are ordered so that no
- * entry ever refers to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes,
- * listeners and attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
+ * Computes the writes that bring the BPF maps to the desired state. The writes are ordered so that no entry ever refers
+ * to a missing entry. Additions come first: settings, targets, Maglev tables, groups, ports, routes, listeners and
+ * attachments. Removals follow: attachments, listeners, routes, ports, groups and targets.
  *
- * <p>Several listeners or routes can match the same connection. The most specific entry is added first and removed
- * last, so that a wider entry never gets its connections.
+ * <p>If listeners or routes overlap, the most specific is added first and removed last. Otherwise a /8 route, for
+ * example, would briefly get the clients of a /24 route.
  */
 public final class ImageDiff {
 
@@ -81,7 +81,7 @@ public final class ImageDiff {
         // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
         // connections could reach the old targets.
         emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
-        // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
+        // Set each port's new flags (see PortBits), but keep its old flags. removals() clears those later.
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {
@@ -135,8 +135,8 @@ public final class ImageDiff {
     }
 
     /**
-     * Returns a listener's position in the lookup order of {@code bpf/select/listener.h}. Listeners with a VIP come
-     * first. Ties go to the listener with fewer ports.
+     * Ranks a listener in the order of the lookups in {@code bpf/select/listener.h}. Listeners with a VIP come before
+     * those without one. Within each group, smaller port ranges come first.
      */
     private static int rank(Image.ServiceKey key) {
         int byPorts = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();

@@ -51,7 +51,7 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
-    /** Mirrors {@code enum service_flag} in bit order. Add flags only at the end, as maps outlive an upgrade. */
+    /** The bits of {@code enum service_flag}, lowest first. Append only, because BPF maps survive upgrades. */
     public enum Flag {
         ROUTES,
         PERSISTENT,

@@ -1,6 +1,5 @@
 /**
- * Describes the data path's BPF maps and attachments as an immutable value, called an image. This package also defines
- * the write operations that turn one image into the next. The engine uses this package's interfaces to write maps and
- * to read counters. The package depends only on the model.
+ * Defines the image: an immutable description of the data path's BPF maps and attachments. Also defines the writes that
+ * update an image, and the engine's interfaces for writing maps and reading counters. Depends only on the model.
  */
 package io.weir.engine.image;

@@ -54,8 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Delete the downtime records of removed targets. Removing a target also deletes its health result, so skip the
-        // slow search if every recorded target still has a health result.
+        // Forget the downtimes of removed targets. Finding them is slow, so do a quick check first: a target that still
+        // has a health result has not been removed.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

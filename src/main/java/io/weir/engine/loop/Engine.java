@@ -57,11 +57,11 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Queues a command without blocking. The future yields the first snapshot after the change is installed.
+     * Queues a command without blocking. The future returns a snapshot once the change is installed.
      *
-     * <p>If the command contradicts the state or the queue is full, nothing changes and the future fails with {@link
-     * RefusedException}. If the kernel refuses a write, the future fails with {@link DataplaneException}, and the
-     * engine retries the write.
+     * <p>If the command is invalid in the current state, or the queue is full, the future fails with {@link
+     * RefusedException} and nothing changes. If the kernel refuses a write, the future fails with {@link
+     * DataplaneException}, and the engine retries the write.
      */
     public CompletableFuture<Snapshot> submit(Command command) {
         return mailbox.put(command);
@@ -156,7 +156,7 @@ public final class Engine implements AutoCloseable {
     /** Stops the loop and refuses queued commands. The data path keeps forwarding. */
     @Override
     public void close() {
-        synchronized (this) { // so that start() cannot start the thread after the join below
+        synchronized (this) { // prevents a race with start()
             closed = true;
         }
         publisher.wake();

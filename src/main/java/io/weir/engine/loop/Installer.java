@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach or detach. {@code backoff} delays retries of this write, but does not delay other writes. */
+    /** A failed attempt to attach or detach a BPF program. Each interface has its own retry delay. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // Skip the detach if an earlier attach or detach failed, because the change may be rolled back.
+                // After a failed attach or detach, detach nothing more, because the change may be rolled back.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The engine's input queue, for up to 4,096 commands. Queued {@link Fact} events of the same type are merged. */
+/** The engine's input queue. It holds up to 4,096 commands, and merges {@link Fact} events of the same type. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;
@@ -56,8 +56,8 @@ final class Mailbox {
     }
 
     /**
-     * Queues an event, and merges it with queued events of the same type. As in a merge sort, only batches of equal
-     * size are merged. One growing batch would take quadratic time, because each merge copies its inputs.
+     * Queues an event. Events of the same type are merged in pairs, as in a merge sort: 1+1, 2+2, 4+4 and so on. A
+     * merge copies its inputs, so merging every event into one growing batch would take quadratic time.
      */
     synchronized void put(Fact fact) {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());

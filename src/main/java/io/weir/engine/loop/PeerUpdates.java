@@ -88,15 +88,15 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Do not tell peers if the circuit opened because of a missing route or failed health checks. A missing
-            // route affects only this host. Check results are sent separately, so that peers can verify them.
+            // Two causes of an open circuit are not sent to peers. A missing route affects only this host. Failed
+            // health checks reach the peers in separate messages, which the peers can verify.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
         } else if (after.circuit(target) instanceof Circuit.Closed && !(earlier instanceof Circuit.Closed)) {
-            // Tell peers that the circuit has closed, unless the cause is local: a removed target or a disabled
-            // breaker.
+            // Tell the peers that the circuit has closed. Skip this if it closed only because this node removed the
+            // target or disabled the breaker.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
                 decisions.add(new Decision.Closed(target));
             }

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 /** Periodically reads the data path's counters, for circuit breakers and for targets that are being drained. */
 final class PeriodicCounts {
 
-    /** Circuit breakers need a reading at least every second. */
+    /** How often to read the counters for circuit breakers. The interval must not exceed one second. */
     private static final long CIRCUIT_INTERVAL_MS = 500;
 
     private final TargetCounters tallies;
@@ -86,7 +86,7 @@ final class PeriodicCounts {
                 : Optional.of(new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
     }
 
-    /** Counts this node's connections to each target that the event starts to drain. */
+    /** If the event starts draining any targets, returns this node's connection count for each of them. */
     Map<ProxyTarget, Long> drainedBy(Event event, State state, Ids ids) {
         if (event instanceof Event.StartDrain drain) {
             return connections(state.find(drain.proxy(), drain.target()), ids);
@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that each target's drain must wait for. A proxy gets a new id when its listener changes,
-     * so connections with an outdated proxy id are counted too.
+     * Counts the connections that each target's drain must wait for. This includes connections from before a listener
+     * change, which still carry the proxy's old id.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

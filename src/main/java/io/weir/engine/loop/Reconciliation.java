@@ -89,7 +89,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // more events have arrived; apply them before commands that may need them
+            if (!late.isEmpty()) { // apply newly arrived events first, because the commands may depend on them
                 sendToPeers();
                 fold(late, now);
             }
@@ -115,8 +115,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies the peers' events to the state, and then the local events. Change tracking is reset in between, so that
-     * only local changes are sent to peers.
+     * Applies events to the state. Only local changes may be sent to peers. So this method applies the external events
+     * first, and then restarts change tracking for the local events.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -204,7 +204,7 @@ final class Reconciliation {
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             Optional<DataplaneException> failure = commandFailure(hookErrors);
-            if (accepted.isEmpty() || failure.isEmpty()) { // otherwise the failed commands report the errors
+            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors unless a command will report them
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (failure.isPresent() && mustRollBack) {
@@ -308,8 +308,8 @@ final class Reconciliation {
     }
 
     /**
-     * Combines the attach and detach errors into one exception for the pending commands. Skips auto-detected interfaces
-     * that only receive the targets' replies, because the egress hook can translate those replies instead.
+     * Combines the attach and detach errors into one exception for the pending commands. Errors on auto-detected reply
+     * interfaces are ignored, because the egress hook can still translate the targets' replies.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

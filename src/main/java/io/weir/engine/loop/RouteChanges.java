@@ -51,9 +51,7 @@ final class RouteChanges {
         });
     }
 
-    /**
-     * Records the differences between two route lists. Routes are first matched by identity, to avoid hashing them all.
-     */
+    /** Records the added, removed and replaced routes. For speed, route objects that are in both lists are skipped. */
     private <R> void compare(List<R> before, List<R> after, BiFunction<R, Action, RouteChange> describe) {
         int[] positions = Alignment.of(before, after);
         Map<String, RouteChange> removals = new LinkedHashMap<>();

@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. Its health notices are then suppressed: peers withdraw their
-     * failure reports for a removed target, which would look like a recovery.
+     * Whether service discovery has removed the target. Such a target can seem to recover, because the peers stop
+     * reporting it as failed. So its health changes are not published.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

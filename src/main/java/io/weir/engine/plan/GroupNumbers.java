@@ -18,10 +18,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number.
+ * Numbers the target groups. Listeners and routes refer to a group by its number. Equal groups share a number.
  *
- * <p>If all listeners and routes of an old group switch to the same new group, the new group inherits the number. One
- * map write then updates them all. Otherwise the new group needs a number of its own.
+ * <p>If group B replaces group A everywhere, B reuses A's number. A single map write then switches all listeners and
+ * routes to B. Otherwise B gets a new number.
  */
 final class GroupNumbers {
 
@@ -42,8 +42,8 @@ final class GroupNumbers {
 
     /**
      * @param inMaps the group numbers that are still in the BPF maps; they cannot be reused yet
-     * @param isRecovered whether the existing groups were read from the maps after a restart. If so, unused groups are
-     *     freed
+     * @param isRecovered true if {@code before} was read from the maps after a restart. Each group then counts as
+     *     unused until {@link #claim} is called for it
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;

@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Selects the interfaces that need the data path, with the reason for each.
+ * Decides which interfaces Weir attaches to, and why.
  *
- * @param replies the interfaces that lead to the targets; see also {@link #LOOPBACK_ADDRESS}
+ * @param replies the interfaces that lead to targets. {@link #LOOPBACK_ADDRESS} stands for targets such as 127.0.0.1
  */
 public record Hooks(Set<String> replies) {
 
@@ -53,7 +53,7 @@ public record Hooks(Set<String> replies) {
             if (state.hasLink(name)) {
                 hooks.put(name, new Hook(state.linkIndex(name), needsTc ? Settings.XdpMode.TC : mode));
             } else if (installed.hooks().get(name) instanceof Hook hook && isRenamed(state, hook)) {
-                hooks.put(name, hook); // renaming an interface does not detach Weir
+                hooks.put(name, hook); // the interface was only renamed, so stay attached
             }
         }
         if (state.observed().paths().isEmpty()
@@ -79,9 +79,8 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which Weir must receive the targets' replies.
      *
-     * <p>A target on this host needs the loopback interface only if it replies to a local address. That happens with
-     * IPv4/IPv6 translation, and with source NAT flows taken over from a peer. Weir sees all other replies as they
-     * leave the host.
+     * <p>Weir normally sees a local target's replies as they leave the host. In two cases they go to a local address
+     * instead, so Weir must attach to loopback: IPv4/IPv6 translation, and source NAT flows taken over from a peer.
      *
      * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
      * interface. Translated connections to local targets then hang.
@@ -92,8 +91,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target at 127.0.0.1 or ::1 needs the loopback interface only for IPv4/IPv6 translation. Flows taken over
-        // from a peer never go to such a target.
+        // For a target at 127.0.0.1 or ::1, attach to lo only if a proxy translates between IPv4 and IPv6. Flow
+        // replication is no reason to attach here, because a peer's flows never go to a loopback target.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

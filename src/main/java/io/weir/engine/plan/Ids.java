@@ -58,11 +58,11 @@ public record Ids(
             SliceSpace space) {}
 
     /**
-     * The allocation of numeric ids to target groups.
+     * The numeric ids of the target groups.
      *
      * @param numbers the id of each target group. Groups with the same Maglev tables share an id
-     * @param pool the ids, and how many listeners and routes refer to each
-     * @param freed the time at which each id was freed. A packet in flight may still use these ids
+     * @param pool the id allocator. It counts how many listeners and routes use each id
+     * @param freed the recently freed ids, each with its release time. Packets in flight may still use them
      */
     public record Groups(SharedMap<GroupKind, Integer> numbers, NumberPool pool, Map<Integer, Long> freed) {}
 
@@ -79,7 +79,7 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The inputs of a Maglev table. A target with weight zero gets no slot, but keeps its existing UDP flows. */
+    /** The data from which a Maglev table is built. A target with weight 0 gets no slot, but keeps its UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {
@@ -91,7 +91,7 @@ public record Ids(
         }
     }
 
-    /** A Maglev table with its reference count. {@code keys} lists the different inputs that all yield this table. */
+    /** A Maglev table and its reference count. Different inputs ({@code keys}) can produce the same table. */
     public record TableUse(Slots slots, List<TableKey> keys, int uses) {
         TableUse with(TableKey key) {
             List<TableKey> all = new ArrayList<>(keys);
@@ -128,8 +128,8 @@ public record Ids(
     /**
      * A port that a listener uses or has used.
      *
-     * @param bits how the port is used, as {@link PortBits} flags: by listeners or by targets, for TCP or for UDP
-     * @param targets the indices of the targets that may still serve flows that arrived on this port
+     * @param bits the {@link PortBits} flags, which mark a listener port or a target port for each protocol
+     * @param targets the indices of the targets that may still have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
     public record ListenerPort(int bits, Set<Integer> targets, long idleSince) {}

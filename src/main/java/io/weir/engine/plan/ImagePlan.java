@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether the BPF maps hold this plan's contents. If so, {@link #ids} lists every id that is in use. */
+    /** Whether this plan has been written to the BPF maps. If so, the maps use no ids other than {@link #ids}. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -114,7 +114,7 @@ public final class ImagePlanner {
         proxyParts.added.forEachGroupUse(groups::claim);
     }
 
-    /** Records the replacement for each old target group, so that the replacement can reuse the old group's id. */
+    /** Finds out which new target group replaces each old group, so that the new group can reuse the old id. */
     private void switchGroups() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
@@ -132,7 +132,7 @@ public final class ImagePlanner {
         for (RoutePart<?> route : proxyParts.removed.routes()) {
             route.keys().forEach(key -> groups.switches(groups.of(route.kind()), routes.get(key)));
         }
-        if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so search both
+        if (!isPreviousInstalled) { // check the groups in the BPF maps too: they may differ from the last plan
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services().forEach((key, service) -> groups.switches(service.group(), listeners.get(key)));
                 image.routes().forEach((key, route) -> groups.switches(route.group(), routes.get(key)));

@@ -12,9 +12,9 @@ import java.util.function.Supplier;
  *
  * @param image the contents of the BPF maps. Ids in these maps must not be reused
  * @param idleTargets the indices of targets without flows
- * @param replicaTargets the targets of replicated TCP connections. Each still needs a map index
- * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
- * @param checksRetiring whether to look for remaining connections on interfaces whose listeners were removed
+ * @param replicaTargets the targets of TCP connections replicated from peers. These targets need an index too
+ * @param oldestFlows scans the flow table, and returns the age of the oldest flow for each proxy id
+ * @param checksRetiring true if it is time to check whether interfaces that lost their listeners still have flows
  */
 public record Installed(
         Image image,

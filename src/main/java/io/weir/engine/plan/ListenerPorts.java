@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bitmap of listener ports. The data path ignores client packets to unmarked ports, so a removed listener's
- * ports stay marked until its targets have no flows left.
+ * Updates the bitmap of the ports on which the data path handles client packets. After a listener is removed, existing
+ * flows still need its ports. The ports stay in the bitmap until the listener's targets have no flows.
  */
 final class ListenerPorts {
 
@@ -68,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Adds the targets that are in the data path but not in the configuration. After a failover, flows to those targets
-     * may still use the port of a removed listener.
+     * Returns {@code targets} plus all unconfigured targets that are still in the BPF maps. After a failover, they may
+     * have flows on a removed listener's port, so that port must be kept until they are idle.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -115,8 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Rebuilds the listeners' port ranges from the BPF port map after a restart. Adjacent ports with equal flags become
-     * one range. Ports stay separate if their block of 1,024 ports had no range before (see {@link #ranges}).
+     * Recovers the listeners' ports from the BPF port map after a restart. Merges adjacent ports with equal flags into
+     * a range, but only where the {@link #ranges} mask shows that a range may have been configured.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

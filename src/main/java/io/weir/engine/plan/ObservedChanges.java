@@ -121,7 +121,7 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
-    /** Whether the changes affect the targets of any source route. Changed client prefixes do not count. */
+    /** Whether the changes affect the target group of any of the proxy's source routes. */
     boolean touchesSourceRoutes(Proxy proxy) {
         if (isNone()) {
             return false;

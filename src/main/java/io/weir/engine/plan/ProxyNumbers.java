@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id as long as its listener is in the maps.
+ * Gives each proxy a numeric id for the BPF maps.
  *
- * <p>If the listener changes, the proxy gets a new id. Routes are keyed by proxy id, so this keeps the routes of the
- * old and the new listener apart while both exist.
+ * <p>A proxy gets a new id when its listener changes. Routes are keyed by this id, so the old and the new listener
+ * would otherwise share their routes while both exist.
  *
  * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */

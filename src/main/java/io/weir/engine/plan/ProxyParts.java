@@ -54,14 +54,14 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** Maps listener port ranges to target indices. Targets of unchanged groups are left out. */
+    /** For each listener port range, the indices of the targets that serve it. Covers only new or changed groups. */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
         /**
-         * Visits each reference to a target group. A proxy has one reference, to its default group. A route has one
-         * reference for each of its BPF map entries.
+         * Calls the visitor once per use of a target group: once for each proxy's default group, and once for each BPF
+         * map entry of a route.
          */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
@@ -138,8 +138,8 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // If the routes are unchanged, reuse their status list, which makes snapshots faster to compare. Otherwise
-            // use a view, to avoid copying thousands of routes.
+            // Reuse the old status list if possible, because identical lists are fast to compare. MappedList is a lazy
+            // view, so it avoids copying thousands of routes.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);

@@ -16,27 +16,27 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>Flows do not store their interface, so this class must guess. Suppose eth0 loses its last listener at noon. A flow
- * from before noon then keeps eth0 attached if its proxy ever listened on eth0, or if its proxy was deleted.
+ * <p>Flows do not store their interface. So an interface waits for all flows of its former proxies, and for all flows
+ * of deleted proxies. It ignores flows that began after it lost its last listener.
  *
  * @param listeners for each interface index, the ids of the existing proxies that have ever listened there
  * @param since for each interface index, the time when it lost its last listener
- * @param inherited the interfaces attached before a restart. Their history is unknown, so every proxy with a flow from
- *     before {@code startedAt} counts as a former listener
+ * @param inherited the interfaces attached before a restart. Their former proxies are unknown, so this class assumes
+ *     that any proxy with a flow from before the restart listened there
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
     /**
-     * A safety margin that is added to a flow's age. It covers the rounding of ages to seconds, and flows that begin
-     * while their listener is being removed.
+     * The safety margin for deciding whether a flow began before its listener was removed. Flow ages are rounded to
+     * seconds, and a flow can begin while the removal is in progress.
      */
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * After a restart, restores the list of interfaces that are waiting to be detached. The BPF maps do not store when
-     * the wait began, so it starts again at {@code now}. This can only delay a detach.
+     * After a restart, reads which interfaces are waiting to be detached. Their waiting times restart at {@code now},
+     * because the BPF maps do not store them. So an interface may be detached late, but never early.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -49,8 +49,8 @@ public record Retirements(
     }
 
     /**
-     * @param proxies the ids of all proxies, by name
-     * @param wanted the interfaces that Weir must attach to: for listeners, for replies, or on operator request
+     * @param proxies maps each proxy's name to its id
+     * @param wanted the interfaces that Weir must be attached to now
      */
     Retirements next(
             State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
@@ -113,8 +113,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that have no listeners left. A reload must not fail on such an interface.
-     * So it keeps its XDP mode, unless the new mode is AUTO or TC, which no driver can refuse.
+     * Returns the attachments of interfaces that have no listeners left. They keep their old XDP mode, because a driver
+     * could refuse the new mode and fail the reload. A change to AUTO or TC is applied, as it cannot be refused.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

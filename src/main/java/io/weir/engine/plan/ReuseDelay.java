@@ -48,8 +48,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the target indices that are due to be checked for open flows. An index is due {@link #targetMs}
-     * milliseconds after its target or listener was removed.
+     * Returns the indices of the targets to check for remaining flows. A target is included once {@link #targetMs}
+     * milliseconds have passed since it or its listener was removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

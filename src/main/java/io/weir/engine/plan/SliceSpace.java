@@ -12,7 +12,7 @@ final class SliceSpace {
 
     static final int CAPACITY = MapLimits.WEIR_SLOTS;
 
-    /** Large Maglev tables may fill the array only up to this many entries. The rest is reserved for small tables. */
+    /** Large tables may fill only half of the array, so that there is still room for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;

@@ -41,8 +41,8 @@ final class TableNumbers {
 
     /**
      * @param inMaps all Maglev tables that the BPF maps currently hold
-     * @param isRecovered true if the previous tables ({@code before}) were read from the BPF maps after a restart. Any
-     *     unused ones are then freed
+     * @param isRecovered true if {@code before} was read from the BPF maps after a restart. In that case, Maglev tables
+     *     that no group uses any more are freed
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;
@@ -90,7 +90,7 @@ final class TableNumbers {
                 return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
-        // There is no space for a new table. As a last resort, share an identical table of any allowed size.
+        // No space is left. As a last resort, compute the table in each allowed size, and reuse an existing copy.
         for (int size : demand.sizes()) {
             if (bySlots.get(filled(demand, size)) instanceof Slice identical) {
                 return identical;

@@ -5,7 +5,7 @@ package io.weir.engine.plan;
 public enum TableOrder {
     /** Maglev hashing of the targets' addresses and ports. */
     BY_ENDPOINT,
-    /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
+    /** Maglev hashing that ignores the targets' ports, so that all groups send a client to the same host. */
     BY_HOST,
     /** Weighted round robin. It matches the weights exactly, so the least-connections algorithm uses it too. */
     ROUND_ROBIN

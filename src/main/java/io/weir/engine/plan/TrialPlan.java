@@ -28,12 +28,12 @@ public final class TrialPlan {
 
     private TrialPlan() {}
 
-    /** Returns an error message if the configuration is too large for the BPF maps. Ignores host name targets. */
+    /** Returns an error if the configuration does not fit into the BPF maps. Targets given by name are not counted. */
     public static Optional<String> shortage(Desired desired) {
         return shortage(desired, Map.of());
     }
 
-    /** Describes what would overflow the BPF maps if each host name had one address. Empty without host names. */
+    /** Like {@link #shortage(Desired)}, but counts each host name as one address. Empty if there are no host names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -8,7 +8,7 @@ import io.weir.model.Settings;
 import io.weir.model.WhenNoTarget;
 import io.weir.policy.Backups;
 
-/** The proxy settings that affect how the weights and Maglev tables of the proxy's target groups are computed. */
+/** The proxy settings needed to compute target weights and Maglev tables. */
 record WeightInputs(
         WhenNoTarget whenNoTarget,
         boolean hasTunnel,
@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the hash that selects a target covers only the client's address. With a persistence table, this sends a
-     * new client's parallel connections to one target, even before the client is in the table.
+     * Whether to select targets by hashing only the client's address. Proxies with a persistence table do this too, if
+     * they use a hash. A new client has no table entry yet, but its parallel connections must reach one target.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * Pins a client to a server. The entry has ages instead of timestamps, because the clocks of hosts differ.
  *
- * @param server the server, with the port of the client's latest connection. Empty if an operator has cleared the
- *     entry; cleared entries are kept so that they can be replicated
+ * @param server the address and port that the client's latest connection went to. Empty if an operator has cleared the
+ *     entry. A cleared entry stays in the table so that it can be replicated
  * @param age the time since the client's latest connection, or since the entry was cleared
  * @param left the time until the entry expires
  */
@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for the same client, and returns the newer one. The result gets the longer lifetime of the two
-     * if both entries have the same server address, or if an operator has cleared the newer entry.
+     * Merges two entries for one client. The newer entry decides the server. If it names a different server address, it
+     * also decides the lifetime. Otherwise (same address, or cleared by an operator) the longer lifetime wins.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

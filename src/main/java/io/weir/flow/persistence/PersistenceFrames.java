@@ -59,7 +59,7 @@ public final class PersistenceFrames {
         return Arrays.copyOf(out.array(), out.position());
     }
 
-    /** Returns no entries for a frame of a later version. Throws IllegalArgumentException for a malformed frame. */
+    /** Parses a frame. An unknown version yields no entries. Throws IllegalArgumentException if malformed. */
     static List<PersistenceEntry> read(byte[] frame) {
         return frame.length > 0 && frame[0] != VERSION ? List.of() : Frames.parse(frame, PersistenceFrames::entries);
     }

@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
 
 /** The persistence table in the kernel, which the data path also writes. Thread-safe. */
 public interface PersistenceTable {
-    /** Removes the expired entries. The visitor gets each live entry, and the time since this node last changed it. */
+    /** Removes expired entries. Passes every other entry to the visitor, with the time since its last local change. */
     void sweep(BiConsumer<PersistenceEntry, Duration> visitor);
 
     /** Merges a peer's entries into the table while there is space. Merged entries do not count as local changes. */

@@ -133,7 +133,7 @@ public final class BpfMap extends BpfHandle {
         update(key, value, ANY);
     }
 
-    /** Returns a heap copy of a key's value, or zeros if the key does not exist. The key may be on the heap. */
+    /** Looks up a key, which may be a heap segment. Returns the value on the heap; all zeros for a missing key. */
     public MemorySegment get(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(roundUp(valueSize), 8);

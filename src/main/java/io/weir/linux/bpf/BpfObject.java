@@ -29,7 +29,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The largest verifier log that Linux 5.1 allows. Kernels before 6.4 cut off the end of a longer log. */
+    /** The verifier log's size (the maximum in Linux 5.1). Before Linux 6.4, an overflowing log loses its end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -61,7 +61,7 @@ public final class BpfObject implements AutoCloseable {
                 (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);
     }
 
-    /** Opens a compiled object. {@code name} appears in messages and, truncated to 15 characters, in the kernel. */
+    /** Opens a compiled BPF object. Messages show the full name, but the kernel keeps only its first 15 characters. */
     public static BpfObject open(String name, byte[] elf) {
         return open(name, elf, Optional.empty());
     }

@@ -42,8 +42,8 @@ public final class KernelProbes {
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // EINVAL and ENOSYS mean that the kernel lacks TC programs or BPF, so the probes are still meaningful. Treat
-        // any other error as a lack of permission.
+        // Assume that any error means "permission denied", except for EINVAL (the kernel has no TC programs) and ENOSYS
+        // (the kernel has no BPF).
         boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }
@@ -57,8 +57,8 @@ public final class KernelProbes {
     }
 
     /**
-     * Whether the JIT supports this atomic operation. A successful load is no proof, as the kernel may fall back to its
-     * interpreter.
+     * Whether the JIT supports this atomic operation. Checks that a test program was really compiled, because the
+     * kernel may also accept the program and interpret it.
      */
     boolean hasAtomic(int operation) {
         long clearStackSlot = instruction(0x7a, FRAME_POINTER, -8, 0);

@@ -49,7 +49,7 @@ public final class KernelTypes {
         Object helpers = libbpfPointer("btf__type_by_id", ADDRESS, JAVA_INT).checkErrno("reading a type", kernel, id);
         libbpfInt("btf__add_type", ADDRESS, ADDRESS, ADDRESS).check("copying a type", copy, kernel, helpers);
         if (find.call(kernel, X86_ONLY, BtfType.STRUCT) > 0) {
-            // Add the struct without its fields, because the BPF code checks only whether the struct exists.
+            // An empty struct is enough: the BPF code only tests whether this type exists, to detect x86.
             libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, X86_ONLY, 0);
         }
     }

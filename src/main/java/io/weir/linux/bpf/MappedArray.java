@@ -50,7 +50,7 @@ public final class MappedArray implements AutoCloseable {
         return memory.asSlice(0, (long) count * stride);
     }
 
-    /** Reads the 2-byte number at {@code index}, treating the whole map as one array of 2-byte numbers. */
+    /** Treats the whole map as a {@code short[]}, and reads one element. */
     public short readShort(int index) {
         return (short) SHORT.getAcquire(memory, (long) index * Short.BYTES);
     }

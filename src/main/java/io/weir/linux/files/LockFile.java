@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
  *
- * <p>Older Weir versions use a world-readable lock file, so this class also takes a read lock on that file. A write
- * lock would be unsafe there, because any user could block it by holding a read lock.
+ * <p>To exclude older Weir versions, this class also locks their lock file. It takes only a read lock there. Old
+ * versions made that file world-readable, so any user could block a write lock by holding a read lock.
  */
 public final class LockFile {
 
@@ -103,10 +103,10 @@ public final class LockFile {
     }
 
     /**
-     * Finds the lock holder's pid in the lines of /proc/locks. Each line ends with the pid, device:inode, first byte
-     * and last byte: {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
+     * Finds the lock holder's pid in /proc/locks. Each line ends with the pid, device:inode, first byte and last byte:
+     * {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
      *
-     * <p>Only trusted processes count. Any user could fake a match by locking the same inode number on another device.
+     * <p>The device is not compared, so any user could fake a match. Untrusted users' processes are thus ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -121,7 +121,7 @@ public final class OwnFiles {
             Files.setAttribute(file, "unix:gid", group, NOFOLLOW_LINKS);
             Files.setAttribute(file, "unix:uid", user, NOFOLLOW_LINKS);
         } catch (IOException notAllowed) {
-            // This user may not set the old file's owner or group, so the new file keeps the default ownership.
+            // We lack the permission to chown the new file, so it keeps its default ownership.
         }
     }
 
@@ -255,7 +255,7 @@ public final class OwnFiles {
         SafePath.resolve(path);
     }
 
-    /** Creates a directory with these permissions, or sets them on an existing directory that this user owns. */
+    /** Creates a directory if it is missing. Then sets its permissions, if this user owns it and it is not sticky. */
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
         Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
@@ -265,7 +265,7 @@ public final class OwnFiles {
         }
     }
 
-    /** Revokes the write access of untrusted users to a directory, if this user owns the directory. */
+    /** Stops untrusted users from writing to a directory. Does nothing unless the current user owns the directory. */
     public static void close(Path path) throws IOException {
         revokeWriteAccess(Entry.of(resolveParent(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }

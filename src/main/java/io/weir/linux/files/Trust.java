@@ -58,14 +58,14 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         }
     }
 
-    /** Whether the user owns /run/weir, and so runs the Weir service. Only root can set that directory's owner. */
+    /** Whether this is the Weir service's user: the owner of /run/weir. Only root can set that owner. */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)
                 .filter(entry -> entry.isDirectory() && entry.user() == user)
                 .isPresent();
     }
 
-    /** Whether a process exists and runs as a trusted user. Its name is no proof, because any user can fake it. */
+    /** Whether a process exists and runs as a trusted user. The process name is ignored, as anyone can fake it. */
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

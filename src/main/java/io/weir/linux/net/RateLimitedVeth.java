@@ -39,8 +39,8 @@ public record RateLimitedVeth(int first, int second) {
     private static final int LINKLAYER_ETHERNET = 1;
 
     /**
-     * The TBF qdisc adds this many bytes to each packet's size. All packets then count about the same, which turns the
-     * qdisc's byte rate limit into a packet rate limit.
+     * The TBF qdisc limits bytes per second, but Weir needs to limit packets per second. So TBF charges this large
+     * overhead (in bytes) for each packet, which makes the packet's real size almost irrelevant.
      */
     private static final int OVERHEAD = 60_000;
 

@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. The routes to
- * the source NAT addresses ({@link SourcePrefixes}) depend only on the node's readiness, because open connections need
- * these routes even if their targets are unhealthy.
+ * Controls the BGP announcements, and polls BIRD's sessions. Whether a VIP is announced depends on the node's readiness
+ * and on target health. The NAT source addresses ({@link SourcePrefixes}) stay announced even if all targets are
+ * unhealthy, because open connections still need them. They depend only on readiness.
  */
 public final class Announcer {
 

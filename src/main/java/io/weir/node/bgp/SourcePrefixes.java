@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The BGP routes that bring the targets' replies back in full NAT. Each node announces host routes for its own NAT
- * source addresses. It also announces the enclosing networks, so that it can receive the replies for a failed peer.
+ * The BGP routes for replies in full NAT. Each node announces a host route for each of its NAT source addresses. It
+ * also announces the enclosing networks, so that it can receive a failed peer's replies.
  *
- * <p>Limitation: suppose that node A is down and a target runs on node B. The router may send the target's replies back
- * to B. They arrive on an unexpected interface, so B treats them as forged and does not track their TCP state. PROXY
- * protocol connections need that state, so they can stall.
+ * <p>Limitation: PROXY protocol connections of a failed peer can stall if their target runs on this node. The target's
+ * replies go out to the router, which may send them back here. They then arrive on an unexpected interface, so Weir
+ * treats them as forged and does not update the connection's TCP state.
  */
 public final class SourcePrefixes {
 

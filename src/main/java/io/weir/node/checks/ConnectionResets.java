@@ -46,7 +46,7 @@ public final class ConnectionResets {
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The unhealthy targets that still got traffic at the last scan, because no target was healthy. */
+    /** The unhealthy targets that were serving as a last resort during the previous scan. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset a target's connections when it fails, and again if it gains more, for example from a peer. Postpone the
-        // repeat while the failed target is still in use for lack of healthy targets.
+        // Reset the connections of each newly failed target. If a failed target gains connections later (for example
+        // from a peer), reset those too, but not while the target is serving as a last resort.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

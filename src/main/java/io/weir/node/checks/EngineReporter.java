@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine records whether a failure is this host's fault (no route or link). That flag can be wrong after a
-        // restart, or when the cause changes. Report the failure again to correct the flag.
+        // Report the failure again if the engine blames the wrong side: this host (no route or link) or the target.
+        // That can happen after a restart, or when the cause of the failure changes.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

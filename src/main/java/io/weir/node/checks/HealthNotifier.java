@@ -31,7 +31,7 @@ public final class HealthNotifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** When more targets than this are recorded as unhealthy, those that no longer exist are forgotten. */
+    /** When the set of unhealthy targets exceeds this size, deleted targets are purged from it. */
     private static final int CLEANUP_SIZE = 1_024;
 
     private final Engine engine;
@@ -42,9 +42,9 @@ public final class HealthNotifier {
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**
-     * Call this after the first configuration has been applied.
+     * Create the notifier only after the first configuration has been applied.
      *
-     * @param started when this process started (engine clock). Targets that failed before then are not reported again
+     * @param started the process's start time on the engine's clock. Earlier failures trigger no notification
      */
     public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
         this.engine = engine;

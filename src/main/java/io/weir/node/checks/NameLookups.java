@@ -102,8 +102,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sets the host names to track. The names of targets are resolved periodically. Names in source routes are not, but
-     * their current addresses are saved in the DNS cache.
+     * Schedules periodic DNS lookups for the targets' host names. For host names in source routes, only saves the
+     * current addresses in the DNS cache.
      */
     void update(Snapshot snapshot) {
         Desired desired = snapshot.desired().orElseThrow();
@@ -129,8 +129,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sends a host name's addresses to the engine, even after a failed lookup. The addresses may come from the DNS
-     * cache file, and the engine cannot read that file itself.
+     * Sends a host name's known addresses to the engine. Even a failed lookup can supply addresses from the DNS cache
+     * file, which the engine does not read itself.
      */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {

@@ -76,12 +76,12 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * @param remembered the targets from current and recent DNS answers, whose health status must be kept
-     * @param shared the targets whose checks are assigned to peers
+     * @param remembered the targets that DNS has returned recently. They keep their health status
+     * @param shared the targets that peers check for this node
      */
     synchronized void update(Snapshot snapshot, Set<ProxyTarget> remembered, Set<ProxyTarget> shared) {
         Settings settings = snapshot.settings().orElseThrow();
-        // Most updates only change a target's health, so the list of checks can usually be reused.
+        // Rebuild the health checks only if they may have changed. Most updates change only a target's health.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured
                 : probes(snapshot.proxies(), settings, engine.state().observed());
@@ -94,8 +94,7 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Skip the health checks that are assigned to peers, as long as this node and the peers agree that the target
-        // is healthy.
+        // Leave a target's health check to the assigned peers while all nodes consider the target healthy.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
@@ -122,8 +121,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether a proxy's health checks can be reused. If the proxy uses host names, any status change requires new
-     * checks, because the names may have new addresses.
+     * Whether a proxy can keep its existing health checks. A proxy with host names keeps them only if its whole status
+     * is unchanged, because a name may have resolved to new addresses.
      */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();

@@ -55,8 +55,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
     /**
-     * The targets discovered at startup. Readiness waits for their health checks but ignores later targets, which could
-     * keep arriving forever.
+     * The targets discovered at startup. The node is not ready until it has checked their health. It does not wait for
+     * targets discovered later, or it might never become ready.
      */
     private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
 
@@ -137,14 +137,14 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         });
     }
 
-    /** Reports the configured health checks, now and after each change, so that the cluster can share the work. */
+    /** Passes the health checks to the listener, now and after each change. The cluster divides them among nodes. */
     public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
         checks.listen(listener);
     }
 
     /**
-     * Leaves the health checks of these targets to peers. The targets keep their status. When a target is later removed
-     * from this map, this node checks it immediately.
+     * Stops checking these targets on this node, because peers check them. The targets keep their status. If a later
+     * call omits a target, this node resumes its checks immediately.
      */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
@@ -215,7 +215,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     }
 
     /**
-     * Runs the query. If it finds nothing, updates the targets and retries, because a new target may not be known yet.
+     * Runs the query. An empty result may mean that the target list is stale, so refreshes the list and tries again.
      */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls the program of {@code :address-hook} according to a {@link HookSchedule}, always from one thread. */
+/** Runs the {@code :address-hook} command, always on the same thread. {@link HookSchedule} decides when to run it. */
 public final class AddressHook {
 
     private static final Logger LOG = LoggerFactory.getLogger(AddressHook.class);

@@ -5,10 +5,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides when to call the address hook, the operator's program that routes addresses to this host (for
- * example through a cloud API). The hook's {@code take} command routes the addresses here, and its
- * {@code status} command checks that they are here. One schedule covers one list of addresses while this
- * node is the master. Times are in milliseconds.
+ * Decides when the master calls the address hook for one list of addresses. Times are in milliseconds.
+ *
+ * <p>The hook is an operator's program that may, for example, call a cloud API. Its {@code take} command routes
+ * the addresses to this host, and its {@code status} command checks that routing.
  *
  * <pre>
  * call     result                        next call
@@ -20,9 +20,9 @@ import java.util.Optional;
  * take     all other cases               status, after a pause
  * </pre>
  *
- * <p>The pause starts at 1 s, because the previous master may still be moving the addresses to itself. It
- * doubles up to 10 s. Failures do not reset it, so that a failing API or two competing masters cannot exhaust
- * the API's rate limit. The calls never stop, because a split brain can move the addresses away at any time.
+ * <p>The pause doubles from 1 s up to 10 s. It starts short, because the old master's hook may still be running.
+ * Failures do not reset the pause; otherwise a failing API or two competing masters could exhaust the API's rate
+ * limit. The calls never stop, because a split brain can move the addresses away at any time.
  */
 final class HookSchedule {
 
@@ -42,7 +42,7 @@ final class HookSchedule {
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
-    /** The number of {@code take} calls since the last successful {@code status} call. */
+    /** The number of attempts to move the addresses to this host since the hook last confirmed that they are here. */
     private int takes;
 
     private boolean hasTakeFailed;
@@ -57,8 +57,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the hook's current error. A failed {@code status} command counts as an error only after a successful
-     * {@code take} command. Until then, the addresses are not expected to be routed to this host.
+     * Returns the address hook's current error. Before the hook has routed the addresses to this host, its {@code
+     * status} check is expected to fail, so that failure is not an error.
      */
     Optional<String> failure() {
         return failure;
@@ -91,7 +91,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records a hook call that gave no exit code. This is an error, because Weir cannot tell where the VIPs are. */
+    /** Records that the hook returned no exit code. This is an error, because the VIPs could be on any host. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");

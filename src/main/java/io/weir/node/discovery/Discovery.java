@@ -34,12 +34,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Watches the SRV records and files that list a node's targets. Each such source is identified by its {@link
- * TargetSource#text}. Threads start when the first source is added.
+ * Discovers targets by watching their sources, which are SRV records and files. {@link TargetSource#text} identifies a
+ * source. Threads start when the first source is added.
  *
  * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
  *
- * <p>If a configuration rollback restores an unreadable source, its target list may be empty until a read succeeds.
+ * <p>A rollback can bring back a source that is now unreadable. That source may have no targets until it can be read.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -52,7 +52,7 @@ public final class Discovery implements AutoCloseable {
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
     private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
 
-    /** An unused SRV name or target file is still watched for this long, in case a pending configuration needs it. */
+    /** How long to keep watching an unused SRV name or target file. A pending configuration may still need it. */
     private static final Duration UNUSED = Duration.ofMinutes(1);
 
     private static final BinaryOperator<Duration> SHORTER = BinaryOperator.minBy(Duration::compareTo);
@@ -105,7 +105,7 @@ public final class Discovery implements AutoCloseable {
                 Thread.ofPlatform().name("weir-target-file").daemon().factory());
     }
 
-    /** Notes which SRV names and target files to watch. Does not block: only {@link #load} starts reading them. */
+    /** Sets the SRV names and target files to watch, without blocking. Call {@link #load} to start reading them. */
     public void configure(Desired desired) {
         Map<String, Duration> sources = new HashMap<>();
         desired.proxies().stream()
@@ -128,10 +128,10 @@ public final class Discovery implements AutoCloseable {
     }
 
     /**
-     * Loads new target files and SRV names, waits for their host names to resolve, and reports the targets to the
-     * engine.
+     * Starts watching new target files and SRV names. Waits until their targets are read and resolved, and reports the
+     * targets to the engine.
      *
-     * @param hostsAndSources the files and SRV names; any plain host names among them are ignored
+     * @param hostsAndSources the files and SRV names to load. Plain host names are ignored
      * @return an error message for each file or SRV name that could not be loaded
      */
     public Map<String, String> load(Collection<String> hostsAndSources) {

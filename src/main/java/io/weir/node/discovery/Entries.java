@@ -52,8 +52,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // An SRV answer may omit some of a host's addresses. If the host had IPv6 (or IPv4) before and now has
-                // none, ignore the answer's addresses. The host then gets its own DNS lookup.
+                // An SRV answer may list only some of a host's addresses. If an address family has disappeared since
+                // the last answer, discard the addresses. That forces a separate DNS lookup of the host.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();
@@ -66,8 +66,8 @@ final class Entries {
     }
 
     /**
-     * RFC 2782 gives an SRV record of weight 0 "a very small chance". So 0 becomes 1, and the other weights of that
-     * priority are scaled until the largest is at least 100. If all weights are 0, each becomes the default weight.
+     * Gives an SRV record of weight 0 "a very small chance", as RFC 2782 asks. For example, the weights 0, 5 and 10
+     * become 1, 50 and 100. If all weights of a priority are 0, each becomes the default weight.
      */
     private static int adjustForZero(int weight, int largest) {
         return largest == 0

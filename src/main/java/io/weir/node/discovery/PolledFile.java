@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Polls a file for changes. Unlike inotify, polling follows every symbolic link on the path and works on network file
+ * Polls a file for changes. Unlike inotify, polling follows every symlink on the path and works on network file
  * systems. Not thread-safe.
  *
- * <p>To avoid reading a half-written file, this class waits until two polls in a row see the same attributes. It does
- * not wait if every poll finds a new inode, because the file is then being replaced atomically by renaming.
+ * <p>A changed file may be half-written, so it is read only when its attributes are stable for two polls. Exception: a
+ * file that is constantly replaced by renaming is read at once, because a rename is atomic.
  */
 final class PolledFile {
 

@@ -127,8 +127,8 @@ final class WatchedSource {
     }
 
     /**
-     * Starts a background read of the target list, if one is due or urgent. Never blocks; {@link #finishReading} takes
-     * the result.
+     * Starts to read the target list in the background, if a refresh is due or {@code isUrgent} is true. Call {@link
+     * #finishReading} to get the result.
      */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();

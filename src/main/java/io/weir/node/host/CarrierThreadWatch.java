@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // Force the JDK to start a new carrier thread by filling its task queue with empty tasks. A partly filled queue
-        // does not trigger that.
+        // The JDK starts a new carrier thread only when its task queue is full. So submit empty tasks until that
+        // happens.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

@@ -12,17 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the client and the target whether a TCP connection still exists. Each gets a probe, which is an empty segment
- * with a wrong sequence number. An endpoint that knows the connection answers with an ACK (RFC 9293, section 3.10.7.4).
- * Otherwise it answers with an RST. {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
+ * Sends TCP probes to find out whether the client and the target still have a connection. A probe is an empty
+ * segment with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise
+ * with an RST (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
  *
- * <p>The probe's TCP flags depend on the receiver:
- * <ul>
- * <li>The client gets a SYN-ACK, which NATs and firewalls pass as a retransmission. They would drop a plain ACK with a
- *     wrong sequence number.
- * <li>The target gets a SYN if Weir is aborting the connection.
- * <li>Otherwise the target gets an ACK, because a SYN could open a new connection that lacks the PROXY header.
- * </ul>
+ * <p>The probe to the client is a SYN-ACK. NATs and firewalls let it pass as a retransmission, but would drop a
+ * plain ACK with a wrong sequence number.
+ *
+ * <p>The probe to the target is normally an ACK, because a SYN could open a new connection without a PROXY header.
+ * Weir uses a SYN only when it is aborting the connection.
  *
  * <p>These probes are unrelated to health checks and to {@code bpf/mode/proxy_guard.h}.
  */

@@ -95,8 +95,8 @@ final class Firewall {
     }
 
     /**
-     * Whether an nftables table may be disabled ("dormant"). Any unknown flag counts, because some nft versions
-     * misprint the dormant flag.
+     * Whether an nftables table may be disabled by the flag "dormant". Some nft versions misprint that flag, so treat
+     * every unknown flag as "dormant".
      */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
@@ -139,7 +139,7 @@ final class Firewall {
                 .allMatch(chain -> isCertain(chain, packet, Outcome.ACCEPTED));
     }
 
-    /** Whether the chain is certain to have the given outcome, even if Weir cannot evaluate some rules. */
+    /** Whether Weir can prove that the chain gives the packet this outcome. Weir cannot evaluate every rule. */
     private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted).through(chain.key(), 0);
         return (outcome == Outcome.ENDED ? chain.policy() : outcome) == wanted;

@@ -4,8 +4,8 @@ import io.weir.model.IpAddress.Family;
 import java.util.Optional;
 
 /**
- * A sample packet for evaluating nftables rules. A port is empty if it is unknown. A rule that tests an unknown port,
- * or a field that is not listed here, may or may not match.
+ * A sample packet for evaluating nftables rules. Unknown ports are empty. If a rule tests an unknown port or an
+ * unsupported field, the result is {@link FirewallMatch#MAYBE}.
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables

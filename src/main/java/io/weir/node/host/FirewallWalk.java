@@ -95,8 +95,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>If it is unknown whether the rule matches, this method assumes the worst. For example, when proving that a
-     * packet is accepted, it skips an uncertain "accept" rule, and returns UNSURE for an uncertain "drop" rule.
+     * <p>Weir cannot always tell whether a rule matches. Such a rule is skipped if its outcome equals {@code wanted},
+     * the outcome that the caller is trying to prove. A different outcome makes the result UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

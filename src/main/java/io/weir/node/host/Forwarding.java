@@ -41,9 +41,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports the interfaces that have IP forwarding disabled. On an attached interface, this problem makes {@code GET
-     * /ready} fail. On a stacked device, such as a macvlan, it is only reported, because most packets bypass such
-     * devices.
+     * Reports the interfaces on which IP forwarding is off. The readiness check fails only if Weir is attached to such
+     * an interface. Stacked devices, such as macvlans, do not affect readiness, because most packets bypass them.
      *
      * @param families the address families of the targets on other hosts
      */

@@ -7,9 +7,9 @@ import java.lang.management.MemoryType;
 import java.time.Duration;
 
 /**
- * Keeps the heap small by triggering garbage collections. The serial collector collects old objects only when the heap
- * is full, so a heap with 20 MB of live data would grow to its limit and stay there. A collection takes less than 100
- * ms, and does not delay packets, which are forwarded in the kernel.
+ * Keeps the heap small by calling System.gc(). The serial collector would otherwise let the heap grow to its limit,
+ * even with only 20 MB of live data. A collection takes under 100 ms. It delays no packets, because the kernel forwards
+ * them.
  */
 public final class HeapWatch {
 

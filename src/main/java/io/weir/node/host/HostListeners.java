@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Expands the configured listeners for this host. A listener with several VIPs becomes one listener per VIP. A listener
- * without configured interfaces gets the interfaces on which it receives traffic.
+ * Expands the configured listeners for this host. A listener with several VIPs is split into one listener per VIP. If a
+ * listener names no interfaces, they are chosen from this host's interfaces.
  */
 public final class HostListeners {
     private HostListeners() {}
@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #resolved} splits a proxy into one copy per VIP. This method undoes that for proxies with IPv4/IPv6
-     * translation. Their VIPs must be checked together, because an IPv4 VIP can be the NAT source for IPv6 clients.
+     * Merges the per-VIP copies of each proxy that translates between IPv4 and IPv6 (see {@link #resolved}). Such a
+     * proxy must be checked as a whole, because its IPv4 VIP can be the NAT source for its IPv6 clients.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

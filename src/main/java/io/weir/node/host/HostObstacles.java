@@ -69,7 +69,7 @@ public final class HostObstacles {
                 .toList();
     }
 
-    /** Caches the routes to the selected proxies' targets. Skips other proxies, as each lookup is a kernel request. */
+    /** Looks up and caches routes to targets. Covers only the needed proxies, as each lookup queries the kernel. */
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());
@@ -135,8 +135,8 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns the host warnings for {@code weir setup --from}. Assumes that the source NAT addresses fail over with the
-     * VIPs, because setup will configure keepalived to move them.
+     * Returns the warnings about this host for {@code weir setup --from}. Setup will add the source NAT addresses to
+     * keepalived's configuration, so this method treats them as already added.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();

@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * The polling interval for new targets. A new target may require attaching the data path to another interface. This
-     * is not urgent, because the TC egress program translates the target's replies until then.
+     * How often to check whether a new target needs the data path attached to another interface. The delay is harmless:
+     * until Weir attaches there, the TC egress program translates the target's replies.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -112,7 +112,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The engine replaces this map only when a target is added or removed. So compare the references first.
+        // The target map stays the same object until a target is added or removed, so != is a cheap first test.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
@@ -138,8 +138,8 @@ public final class HostWatch implements AutoCloseable {
     /**
      * Returns the interface on which each target's replies arrive.
      *
-     * <p>A target on this host gets "lo", so that this node can take over a peer's flows to it. Targets such as
-     * 127.0.0.1 are skipped, because peers cannot reach them.
+     * <p>If a target runs on this host, its interface is "lo". This node needs that entry to take over a peer's flows
+     * to the target. Loopback targets such as 127.0.0.1 need no entry, because peers cannot reach them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

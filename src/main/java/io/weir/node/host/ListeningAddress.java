@@ -12,7 +12,7 @@ import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An address on which the Weir process listens, with the configuration section and keys that set the address. */
+/** An address on which the Weir process listens. The strings name its settings, as in ":metrics :bind :port". */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
     public static List<ListeningAddress> of(ControlPlane control) {

@@ -28,7 +28,7 @@ public final class NextHopWatch implements AutoCloseable {
 
     private static final int POLL_SECONDS = 15;
 
-    /** The pause after a route scan, as a multiple of the scan's duration. Limits CPU use on huge routing tables. */
+    /** Limits CPU use on huge routing tables: a scan that takes 1 s is followed by a pause of 20 s. */
     private static final int PAUSE_FACTOR = 20;
 
     private static final long MIN_PAUSE_MS = 200;

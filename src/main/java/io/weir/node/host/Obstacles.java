@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 /**
  * Finds host settings that are certain to block traffic, and suggests fixes.
  *
- * <p>Most traffic bypasses the firewall, so its rules matter only for packets to local targets, and for replies on
- * interfaces where Weir is not attached.
+ * <p>Most of Weir's traffic bypasses the firewall. There are two exceptions: packets to targets on this host, and
+ * replies on interfaces where Weir is not attached.
  */
 public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
 
@@ -202,8 +202,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Returns advice if {@code arp_ignore} stops the kernel from answering ARP for a VIP that is assigned to another
-     * interface. This matters only if the VIP is in the clients' own subnet.
+     * Warns if {@code arp_ignore} hides a VIP from clients in the VIP's subnet. For example, the VIP is assigned to lo,
+     * so the kernel ignores ARP requests for it on eth0.
      */
     private Optional<String> arpIgnored(IpAddress vip, String name) {
         List<String> holders = interfacesWith(held -> held.address().equals(vip));

@@ -29,7 +29,7 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** Keeps each server's last MAC even while it is down. It may recover when no Weir process can relearn the MAC. */
+    /** The last known MAC of each server. Failed servers are kept, because they may recover while Weir is stopped. */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {

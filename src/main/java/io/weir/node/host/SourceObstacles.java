@@ -34,7 +34,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** The most listener ports that a VIP can have and still leave enough ports for source NAT. */
+    /** If a proxy listens on more ports than this, its VIP has too few ports left for source NAT. */
     private static final int MAX_PORTS = 32_768;
 
     Stream<Finding> problems(Predicate<String> handlesReplies) {
@@ -52,8 +52,8 @@ record SourceObstacles(
     }
 
     /**
-     * Reports a VIP that this host uses as its source address towards the targets. With direct server return, the
-     * targets also have the VIP, so they drop such packets as spoofed.
+     * Reports a problem if this host uses the VIP as the source address of its packets to the targets. In direct server
+     * return, each target has the VIP too, so it drops these packets as spoofed.
      */
     private Stream<String> reachedFromVip() {
         return proxy.listen().address().stream()

@@ -53,8 +53,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the VIPs and configured addresses that are usable for source NAT to this target. Only addresses currently
-     * on an Ethernet interface count, so a VRRP backup has none.
+     * Returns the NAT source addresses for this target that are currently on an Ethernet interface of this host.
+     * Considers only VIPs and configured source addresses, so the list is empty on a VRRP backup.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -118,8 +118,8 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // Source NAT uses the VIP if the VIP is in the target's subnet, and this host's address otherwise. A wildcard
-        // listener has no fixed VIP, so both are possible.
+        // The NAT source address is the VIP if that is in the target's subnet. Otherwise it is this host's address.
+        // Return both candidates for a wildcard listener, because its VIP is not known in advance.
         Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

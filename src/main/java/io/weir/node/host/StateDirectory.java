@@ -8,7 +8,7 @@ public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Returns a state file's path. Appends a hash of any non-default pin path, to keep a host's nodes apart. */
+    /** Returns a state file's path. If the node has a custom pin path, a hash of it makes the file name unique. */
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
         boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());

@@ -26,7 +26,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** A watchdog message is sent once in this many polls, and whenever the status changes. */
+    /** The number of polls between watchdog messages. A status change causes an extra message. */
     private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> blockingSender;

@@ -47,15 +47,15 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // Ignore /32 and /128 addresses, such as VIPs. Only the VRRP master has the VIPs, but the file must have the
-        // same content on the master and the backup.
+        // The VRRP master and backup must write identical files. Only the master has the VIPs on its interfaces, so
+        // ignore all /32 and /128 addresses.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();
     }
 
-    /** Returns the addresses that can move between hosts. {@code nodes} has the cluster nodes' fixed addresses. */
+    /** Returns the addresses that can move between hosts. Excludes the fixed node addresses in {@code nodes}. */
     public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

@@ -93,9 +93,9 @@ public class EngineOperations implements Operations {
     }
 
     /**
-     * Subclasses can intercept changes of proxies, routes and rate limits here.
+     * Executes a change of proxies, routes or rate limits. Subclasses override this method to intercept the change.
      *
-     * @param names the DNS results for the command's host names. They were already reported to the engine
+     * @param names the DNS results for the command's host names. The engine already has them
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);

@@ -16,12 +16,12 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts cursors with little heap memory. A cursor is a connection's sort key: its client, VIP and protocol. Small
- * batches are sorted, stored in native memory, and merged by {@link #take}. Add all cursors before taking any. Not
+ * Sorts cursors with little heap memory. A cursor is a connection's sort key: its client, VIP and protocol. This class
+ * keeps small sorted batches in native memory, and {@link #take} merges them. Add all cursors before taking any. Not
  * thread-safe.
  *
- * <p>When the capacity is reached, the second half of the sorted cursors is dropped. The caller gets the dropped
- * cursors by scanning the flow table again.
+ * <p>When it is full, this class keeps only the half of the cursors that sort first. The caller must scan the flow
+ * table again to get the rest.
  */
 final class SortedCursors implements AutoCloseable {
 
@@ -34,10 +34,10 @@ final class SortedCursors implements AutoCloseable {
      */
     private static final int RUN = 4096;
 
-    /** The longs per stored cursor: 2 for the client's address, 2 for the VIP, and 1 for all other fields. */
+    /** A stored cursor takes 5 longs: 2 for the client's address, 2 for the VIP, and 1 for the other fields. */
     private static final int WORDS = 5;
 
-    /** Memory is compacted when fewer than 1 in 32 stored cursors are still unread. */
+    /** The buffer shrinks when less than 1/32 of its entries remain to be read. */
     private static final int SHRINK_FACTOR = 32;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -51,15 +51,15 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** Set when the buffer overflows. Cursors above this bound were dropped, so new ones above it are dropped too. */
+    /** After an overflow, the buffer keeps only the cursors below this bound. Empty until the first overflow. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**
      * A sorted batch of cursors.
      *
      * @param head the smallest cursor
-     * @param prefix the start of the head's sort key, which makes most comparisons cheap
-     * @param rest the other cursors, in stored form
+     * @param prefix the first bits of the sort key of {@code head}, for fast comparisons
+     * @param rest the remaining cursors, packed into longs
      */
     private record Run(Cursor head, long prefix, LongBuffer rest) implements Comparable<Run> {
         @Override
@@ -147,8 +147,8 @@ final class SortedCursors implements AutoCloseable {
     }
 
     /**
-     * Returns the first 49 bits of a cursor's sort key. The top bit is the address family. The other 48 bits hold an
-     * IPv4 address and port, or the start of an IPv6 address.
+     * Packs a client into a 49-bit number for rough sorting. An IPv4 client uses 48 bits for its address and port. An
+     * IPv6 client uses the first 48 bits of its address, and sets bit 48 to sort after IPv4.
      */
     private static long prefix(Flow.Peer client) {
         IpAddress address = client.address();

@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 /**
  * Lists, counts and ends the connections in the flow table. Only {@link #end} includes timed-out flows.
  *
- * <p>Results come in sorted pages. Scanning the table for every page would take quadratic time, so the request for the
- * second page builds a cache of sorted keys ({@link Listing}). That takes up to 250 MB outside the heap. Connections
- * that start later may be missing from the pages.
+ * <p>Lists are sorted and paged. One table scan per page would take quadratic time, so all pages after the first use a
+ * cache of sorted keys ({@link Listing}). The cache takes up to 250 MB outside the heap. The pages may omit connections
+ * that are newer than the cache.
  */
 public final class TrackedConnections implements Connections {
 
@@ -212,7 +212,7 @@ public final class TrackedConnections implements Connections {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip flows that the scan returned twice. Avoid equals(), which is slow without the C2 JIT compiler.
+                // The scan can return a flow twice. Use compareTo(), as equals() is slow without the C2 JIT compiler.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -223,8 +223,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // A keys-only scan is faster, but it also collects timed-out flows. Use it only with a large buffer. A
-            // small buffer could fill up with timed-out flows, which would force a second scan.
+            // Reading only the flows' keys is faster, but cannot filter out timed-out flows. They could fill a small
+            // buffer and force a second scan, so take this shortcut only if the buffer is large.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

@@ -119,7 +119,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return joining;
     }
 
-    /** Reports which peers are in sync. A peer may die during this call, so the member list is read last. */
+    /** Reports which peers are in sync. Reads the member list last, to notice peers that die during this call. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();

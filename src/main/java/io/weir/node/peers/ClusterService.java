@@ -116,7 +116,7 @@ public final class ClusterService implements AutoCloseable {
         return settings;
     }
 
-    /** Without keys, connections to peers are not encrypted. */
+    /** Returns the keys that encrypt the connections to peers. An empty keyring means no encryption. */
     Keyring keys() {
         return membership.links().security().keyring();
     }
@@ -146,8 +146,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Tells flow replication which addresses this host has. When a VIP moves here, replication takes over the VIP's
-     * idle connections from the previous node. An active connection is taken over when its next packet arrives.
+     * Passes this host's addresses to the replication thread. If a VIP has moved here, that thread takes over the VIP's
+     * idle connections. Active connections need no help, because their next packet triggers the takeover.
      */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
@@ -155,7 +155,7 @@ public final class ClusterService implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet())));
     }
 
-    /** Tells flow replication that the {@code :address-hook} program has routed these addresses to this host. */
+    /** Call this when the {@code :address-hook} script has moved addresses to this host. Notifies flow replication. */
     public void addressesRouted(Set<IpAddress> moved) {
         flows.ifPresent(thread -> thread.routed(moved));
     }
@@ -165,7 +165,7 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Compares this node's flows with the peers' copies. The future completes as soon as the comparison starts. */
+    /** Starts comparing this node's flows with the peers' copies. The future does not wait for the result. */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -189,7 +189,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.ask(membership, settings.bindAddress());
     }
 
-    /** Sets a non-blocking callback. While it returns true, this node tells peers that it cannot take a VIP. */
+    /** Sets the test for whether this node is unable to take a VIP, as reported to peers. It must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
     }
@@ -284,7 +284,7 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Check for missing connections twice, because the step in between may start a new comparison with the peers.
+        // orphans.obstacle() may start a resync with the peers, so check for missing connections again after it.
         return missingConnections().or(orphans::obstacle).or(this::missingConnections);
     }
 
@@ -304,7 +304,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.awaitOrphans();
         } else {
-            // Resync with the peers. One may have just taken over connections without replicating them yet.
+            // Resync, because a peer may have just taken over connections and not replicated them yet.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->
@@ -337,8 +337,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the source NAT ports among the nodes, in node id order. After a failover, the failed node may leave
-     * unreplicated connections behind. Its ports are not redistributed, so new connections cannot collide with them.
+     * Divides the source NAT ports among the nodes, in node id order. Called when a node joins, but not when one fails:
+     * the failed node's ports may still be in use by connections that were never replicated.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

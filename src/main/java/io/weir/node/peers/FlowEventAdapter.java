@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // If Weir itself reset the connection, include the idle time. Peers use it to distinguish an idle
-                // timeout from an operator's command.
+                // Weir may reset a connection for being idle, or at an operator's request. Send the idle time, so that
+                // peers can tell the two cases apart.
                 if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a starting node wait for its peers' state and connections before it takes a VIP. The node waits only once, even
- * if more peers join later.
+ * Makes a starting node wait for its peers' state and connections before it takes a VIP. Peers that join later cause no
+ * further wait.
  *
- * <p>The node gives up after {@link #STALL_TIMEOUT} without progress, unless it is excluded from the cluster. Older
- * Weir versions report no progress, so a transfer from such a peer may time out.
+ * <p>The wait times out after {@link #STALL_TIMEOUT} without progress. Older peers report no progress, so their
+ * transfers may time out. A node that is excluded from the cluster waits without a timeout.
  */
 public final class InitialSync {
 
@@ -22,8 +22,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * A longer timeout that gives the peers time to take over an absent node's connections. The takeover has two steps,
-     * and each may be delayed by {@link Replication#ABSENCE}.
+     * How long to wait for the peers to take over an absent node's connections. The peers may wait for {@link
+     * Replication#ABSENCE} twice: before they divide the connections, and before they claim any leftovers.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);
@@ -33,7 +33,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** The progress counter at the last poll. The initial -1 makes the first poll start the timeout. */
+    /** The last polled value of {@code progress}. Starts at -1, so that the first poll counts as progress. */
     private long progressSeen = -1;
 
     private long progressAt;
@@ -60,7 +60,7 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Extends the timeout of the initial sync, because peers must first take over an absent node's connections. */
+    /** Extends the sync timeout, to give the peers time to take over the connections of a node that is gone. */
     void awaitOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

@@ -20,16 +20,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files have changed on this node. The cluster's configuration stores a copy of each
- * list. If a file is missing or older than that copy, a reload keeps the copy.
+ * The result of rereading this node's allow and deny list files. The cluster stores a copy of each list. That copy
+ * stays active if the local file is missing or outdated.
  *
  * @param changed the new content of each changed file
- * @param ignored warnings about outdated or missing files. Only the node that supplied a list warns if its file is
- *     missing
+ * @param ignored warnings about outdated or missing files. A missing file causes a warning only on the node that
+ *     originally loaded it
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An empty update. Applying it just saves the current access lists in the cluster's configuration. */
+    /** An update that changes no list. It is used to save the active lists in the cluster's configuration. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait while the cluster has orphans: connections whose owner node is down. Only the owner
- * replicates a connection, so the starting node would miss the orphans.
+ * Delays startup until the peers have taken over the connections of all dead nodes. Until then, no node replicates
+ * those connections, so this node would miss them.
  *
  * <p>The peers are polled in the background. Not thread-safe.
  */
@@ -23,7 +23,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query returns a reason to wait while any peer still holds a dead node's flows. It may take seconds */
+    /** @param query asks the peers if a dead node's flows remain, and if so returns a message. May take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

@@ -20,12 +20,11 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Prepares this node to take over replicated TCP connections to targets that it does not know. This node may not have
- * discovered such a target yet, or may have removed it. The data path refers to each target by an index into its target
- * map, so this class asks the engine to assign an index. UDP flows need no such help, because they can simply be sent
- * to a different target.
+ * Adds unknown targets of replicated TCP connections to the BPF target map. A peer may use a target that this
+ * node has not discovered yet, or has removed. This node can take over the connections only if the target is in
+ * the map. UDP flows do not need this, because they can move to another target.
  *
- * <p>A target gets no index in these cases, and its TCP connections then hang after a failover:
+ * <p>The target is not added in these cases, so its connections hang after a failover:
  * <ul>
  * <li>The connection's proxy is not configured on this node.
  * <li>The proxy has {@code :on-unhealthy :reset}.
@@ -33,18 +32,18 @@ import java.util.function.UnaryOperator;
  * <li>This node already has 15,359 targets.
  * </ul>
  *
- * <p>The metric {@code lb_unprotected_connections} does not count such connections. The command {@code weir standby}
- * does detect them before it moves traffic to a peer.
+ * <p>{@code weir standby} detects these connections before it moves traffic to a peer. The metric
+ * {@code lb_unprotected_connections} misses them.
  *
- * @param replicated filters a set of targets, keeping the targets of replicated connections
+ * @param replicated returns those of the given targets that have replicated connections
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
 
     /**
      * Asks the engine to add the targets of these replicated flows to the BPF target map.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. After a failover, they would mistake an undiscovered target
-     * for a removed one, and reset its flows. A skipped target's flows only stall until it is discovered.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. After a failover, such a proxy would reset the flows of any
+     * target that this node has not discovered yet. It is better to let those flows stall until the discovery.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -78,8 +77,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Repairs a race: the engine frees an unused target just before a peer replicates a flow to that target. This
-     * method asks the engine to restore such targets.
+     * Asks the engine to restore freed targets that replicated flows still use. This is needed because a peer's flow
+     * can arrive just after the engine has freed the flow's target.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

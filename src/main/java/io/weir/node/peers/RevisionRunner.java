@@ -154,7 +154,7 @@ final class RevisionRunner implements Runner {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if an access list is corrupt. The parser can miss this, as it reuses lists that are already loaded. */
+    /** Throws if an access list is corrupt. The parser does not check a list that it has already loaded. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
@@ -163,7 +163,7 @@ final class RevisionRunner implements Runner {
         }
     }
 
-    /** Edits the text of the running revision so that it yields the given configuration. */
+    /** Returns the running configuration's text, edited to match {@code after}. */
     String changed(Desired after) {
         String text = runningText();
         List<StoredList> lists = used(after, StoredList.in(text, ""));

@@ -292,8 +292,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Rolls all nodes back from a failed revision to its parent, and then throws to report the failure. If the parent
-     * was applied with {@code --confirm}, its confirmation timer restarts.
+     * Restores the previous revision on all nodes, and then throws an exception that describes the failure. If the
+     * restored revision was applied with {@code --confirm}, it must be confirmed again.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {

@@ -124,7 +124,7 @@ public final class SharedConfiguration {
         return revisions;
     }
 
-    /** Returns each live peer's configuration differences. The Optional is empty if the peer does not respond. */
+    /** Returns how each live peer's configuration differs from ours. A peer that does not respond maps to empty. */
     public Map<String, Optional<List<Change>>> differences() {
         return comparison.map(Comparison::differences).orElse(Map.of());
     }

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the node's allow and deny lists for the next start, in the format of {@link StoredList}. A node normally
- * restores the lists from its saved cluster configuration. This file is the fallback if {@code :revisions} is off, or
- * if an older Weir version saved the configuration without the lists.
+ * A file that keeps the allow and deny lists across restarts, in the format of {@link StoredList}. The lists are
+ * normally restored from the saved cluster configuration instead. The file is needed if {@code :revisions} is off, or
+ * if an older Weir version saved that configuration without the lists.
  */
 public record StoredClientLists(Path file) {
 

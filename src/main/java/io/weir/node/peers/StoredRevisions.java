@@ -34,12 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's startup configuration when {@code :revisions true} is set. A revision is a stored, numbered version of the
- * configuration.
+ * The configuration that a node starts with if {@code :revisions} is enabled. A revision is a stored, numbered version
+ * of the configuration.
  *
- * @param lists the configuration file's directory. Allow and deny lists may be read from there
- * @param revision the initial revision; empty if none is stored and the file has no proxies
- * @param optionalHosts the host names whose DNS lookup may fail at startup. In a rollback, all lookups may fail
+ * @param lists the directory for :allow and :deny files, which is that of the configuration file
+ * @param revision the revision to start with; empty if none is stored and the configuration file has no proxies
+ * @param optionalHosts the host names that need not resolve at startup; during a rollback, all host names
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -105,7 +105,7 @@ public record StoredRevisions(
             }
             Revision plain = first(own, file);
             Desired desired = read(plain, own.settings(), lists, Map.of());
-            // Embed the allow and deny lists in the revision. Omit this node's name from the lists, because all nodes
+            // Embed the allow and deny lists in the revision. Do not record which node read them, because all nodes
             // must build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
@@ -123,8 +123,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Keeps the node from starting with an outdated configuration. Throws if the last active revision is missing or
-     * damaged. If no revision is recorded as active, all revisions after {@code start} must be readable.
+     * Throws if the revision that the node last ran is missing or damaged, so that the node never starts with an older
+     * configuration. If the last revision is unknown, any damaged revision newer than {@code start} is an error.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -68,8 +68,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, keyed by proxy number. If this node is master of any VRRP instance, VIPs
-     * outside its subnets are omitted, because routers may send that traffic here on purpose.
+     * Returns the VIPs whose traffic belongs on another node, keyed by proxy number. On a VRRP master, the result has
+     * only VIPs in local subnets, because routers may send other VIPs to any master on purpose.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -88,13 +88,11 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, but whose traffic this node has forwarded since the last poll. Two kinds
-     * of packets are ignored:
-     * <ul>
-     * <li>Packets of a target that also serves one of this node's own VIPs. The counters are per target, so they do not
-     *     show which VIP these packets belong to.
-     * <li>Replies from a target that runs on this node. They pass through this node even if it is a backup.
-     * </ul>
+     * Detects traffic that this node forwards for another node's VIP. Returns the VIPs that had such traffic since the
+     * last poll.
+     *
+     * <p>Packets are counted per target, not per VIP. So a target's count is ignored if the target also serves one of
+     * this node's VIPs. Replies from a target on this host are ignored too, because they always pass through this node.
      *
      * @param foreign the VIPs that other nodes hold, by proxy number
      */

@@ -29,10 +29,9 @@ import java.util.stream.Collectors;
 
 /**
  * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they use
- * a different source address. Not thread-safe.
+ * a different source address. UDP is ignored, as short UDP exchanges never count as successes. Not thread-safe.
  *
- * <p>This class ignores UDP, because Weir never counts a short UDP exchange as a success. It needs the protocol and
- * start time of each failed connection, so it reads the {@link FailureLog} instead of the BPF failure counters.
+ * <p>The failures are read from the {@link FailureLog}, because the BPF counters lack their protocol and start time.
  */
 public final class FailingProxies {
 
@@ -41,16 +40,13 @@ public final class FailingProxies {
     /** How long a successful connection suppresses the proxy's failure alert. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
 
-    /** How long clients may still send to a host that has lost the VIP. */
+    /** Failures are ignored for this long after this host loses a VIP, because clients may still send packets here. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /**
-     * How long a failed connection counts towards an alert. A connection that timed out counts for an additional {@code
-     * :syn-timeout-sec}.
-     */
+    /** Alerts ignore connection failures older than this. For timeouts, {@code :syn-timeout-sec} is added. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading BPF counters is slow, so each counter adds this much to the poll interval: 8 s for 16,000 targets. */
+    /** The pause between polls grows with the number of BPF counters, as reads are slow. 16,000 counters give 8 s. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -122,8 +118,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Clears a proxy's failures when this host loses the VIP. Normally a successful connection clears them, but none
-     * will arrive now. The loss is detected from the host's addresses, because the VRRP role may be unknown.
+     * Clears a proxy's failures when this host loses the VIP, because no successful connection will arrive to clear
+     * them. Looks at the host's addresses instead of its VRRP role, which may be unknown.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

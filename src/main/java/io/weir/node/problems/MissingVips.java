@@ -23,15 +23,14 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds VIPs that are missing from this host's interfaces. The data path does not need them there. But the kernel
- * answers ARP only for assigned addresses, so an on-link VIP must be assigned. A routed VIP needs no ARP.
+ * Reports VIPs that are not assigned to any interface of this host. The kernel does not answer ARP for such a
+ * VIP, so on-link clients cannot reach it. A routed VIP works without being assigned.
  *
- * <p>What is reported depends on the host's VRRP role:
  * <ul>
- * <li>Master, or no failover peer: if a VIP disappears while the host has this role, it is reported as lost, and
- *     the node is no longer ready. Other unassigned VIPs are reported as missing if they are on-link.
- * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
- * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
+ * <li>A VRRP master or a standalone host reports each unassigned on-link VIP as "missing". If it had a VIP and
+ *     the VIP disappears, it reports the VIP as "lost" and stops being ready.
+ * <li>A host whose VRRP role is unknown reports an on-link VIP only if no other host answers for it.
+ * <li>A host in any other role, such as backup, reports nothing, because the VIPs belong on another host.
  * </ul>
  */
 public final class MissingVips {
@@ -49,9 +48,9 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * This host's state at the time when it held a VIP: the VIP's interface, and the host's VRRP master roles.
+     * Records which interface had a VIP, and for which VRRP instances this host was master at that time.
      *
-     * @param masters "TIME NAME" for each VRRP instance, where TIME is when this host became its master
+     * @param masters one string "TIME NAME" per VRRP instance. TIME is when this host became master
      */
     private record Holding(String interfaceName, Set<String> masters) {}
 

@@ -57,7 +57,7 @@ public final class OutageWatch {
         return add(kind, () -> text.get().map(outage).stream().toList());
     }
 
-    /** Wraps {@code reader} so that it runs once per poll and detectors share its result. Failures are not cached. */
+    /** Caches the result of {@code reader} for one poll, so that detectors can share it. Failures are not cached. */
     public synchronized <T> Supplier<T> oncePerPoll(Supplier<T> reader) {
         Map<Supplier<T>, T> result = new HashMap<>();
         resultsOfPoll.add(result);

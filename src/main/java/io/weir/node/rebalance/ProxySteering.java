@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * The timeout for restoring a proxy's normal weights. It allows for a full BPF map, which has room again only when
-     * unused lookup tables are freed after 2 s.
+     * The timeout for restoring a proxy's normal weights. If the BPF map is full, the change must wait 2 s until unused
+     * lookup tables are freed.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -33,18 +33,18 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 .collect(Collectors.toMap(pool -> pool.weights, pool -> pool.preferred))));
     }
 
-    /** Restores the normal weights. If it returns an error message, the temporary weights may still be in use. */
+    /** Restores the normal weights. Returns an error message if the temporary weights may still be in use. */
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Repeat the request until the engine accepts it. If a map write fails later, the engine retries it.
+        // Retry until the engine accepts the change. From then on, the engine itself handles failed map writes.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }
         return error;
     }
 
-    /** Waits for the next engine update, which may make room for a Maglev table. Returns false on timeout. */
+    /** Waits for an engine update before a retry, as updates can free BPF map space. Returns false on timeout. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run that evens out a proxy's connections over its targets. The constructor plans how many connections each target
- * may lose. Each step recounts the connections, steers new ones to underloaded targets, and resets some connections of
- * overloaded targets. Without steering, most clients would reconnect to the overloaded targets.
+ * Evens out a proxy's connections over its targets. The constructor limits how many connections each target may lose.
+ * Each step recounts the connections, and resets some on the overloaded targets. Temporary weights send the
+ * reconnecting clients to the underloaded targets. Most clients would otherwise return to an overloaded target.
  */
 final class Rebalance implements RunningRebalance {
 
@@ -114,8 +114,8 @@ final class Rebalance implements RunningRebalance {
         if (error.isPresent()) {
             return stop("new connections cannot be steered: " + error.get());
         }
-        // Reset at most half of the remaining excess connections in one step. The next step can then see where these
-        // clients have reconnected, and adjust the weights before it resets more.
+        // Reset at most half of the excess connections per step. This lets us see where the clients reconnect, and
+        // correct the weights before the next step.
         List<String> clients = resetIdlest(Imbalance.limited(surplus, Math.min((int) credit, Math.ceilDiv(left, 2))));
         if (!clients.isEmpty()) {
             credit -= clients.size();

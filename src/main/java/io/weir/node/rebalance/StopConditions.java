@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail, they all stay in use and hasSameTargets() sees no change. So check the weights too.
+        // temporaryWeight() catches a case that hasSameTargets() misses: if all targets fail, Weir keeps using them.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -42,11 +42,11 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
     }
 
     /**
-     * Returns a reason to stop the rebalance if it is moving clients to a failing target. Uses the counters of failed
+     * Returns a reason to stop if the rebalance is moving clients to a failing target. Reads the counters of failed
      * connections, because health checks may be slow or disabled.
      *
-     * <p>Detecting an unanswered SYN can take {@code :syn-timeout-sec}. With direct server return, this method detects
-     * neither unanswered nor refused SYNs.
+     * <p>An unanswered SYN may be counted only after {@code :syn-timeout-sec}. With direct server return, replies
+     * bypass Weir, so unanswered and refused SYNs go unnoticed.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();

@@ -41,7 +41,7 @@ final class TargetPool {
     final List<GroupName> names = new ArrayList<>();
     int openAtStart;
 
-    /** The underloaded targets, each with a temporary weight for new connections. Empty if normal weights apply. */
+    /** Temporary weights that steer new connections to underloaded targets. Empty if normal weights apply. */
     volatile Map<Endpoint, Integer> preferred = Map.of();
 
     private final TargetLoads loads;
@@ -73,7 +73,7 @@ final class TargetPool {
         return absent() == 0 || imbalance(0).isWithin(0);
     }
 
-    /** The number of connections that each member has above its share. */
+    /** Returns each target's excess connections. A target that has 10 but should have 6 gives 4. */
     IntStream surplus() {
         return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
     }
@@ -90,9 +90,9 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Changing the weights rebuilds the lookup table, so do it only when the set of underloaded targets changes.
-        // The weights stay valid until then. They are either constant (with least connections) or proportional to each
-        // target's shortfall of connections, and all shortfalls shrink by the same factor.
+        // New weights force a rebuild of the lookup table, so keep the old weights while the same targets are
+        // underloaded. Their ratio stays correct: if two targets lack 100 and 50 connections, they later lack 50 and
+        // 25. With least connections, the weights are constant anyway.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

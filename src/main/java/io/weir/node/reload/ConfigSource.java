@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 
-    /** The configuration to reload. With revisions enabled, {@code installer} is the function that applies it. */
+    /** The configuration that a reload should apply. If :revisions is on, call {@code installer} to apply it. */
     public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
         /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */

@@ -19,9 +19,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reports changes to the content of the configuration file. It notices when a writer closes the file, when a rename
- * replaces it, and when a symlink or directory on its path is replaced. Editors and orchestrators change a file in
- * several steps. This class reports the change only once, when the content is complete.
+ * Watches the configuration file for changes to its content. It detects in-place writes, and the replacement of the
+ * file, a symlink or a parent directory. Editors and orchestrators often save a file in several steps. Such a save is
+ * reported only once, when the content is complete.
  */
 public final class ConfigWatch implements AutoCloseable {
 

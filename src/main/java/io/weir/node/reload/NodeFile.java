@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node takes its
-     * proxies from a stored cluster configuration instead of this file.
+     * Reads the configuration file and its allow and deny lists. A node that has stored configuration revisions does
+     * not use the file's proxies, so it ignores errors in these lists.
      *
      * @throws ConfigException with all errors in the file
      */
@@ -56,7 +56,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies a function that takes the node's BPF pin path, and returns its saved allow and deny lists */
+    /** @param copies finds a node's saved allow and deny lists, given the node's BPF pin path */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A reload is retried if it fails within this time, because a concurrent reload is the likely cause. */
+    /** If an attempt to reload fails faster than this, it probably collided with another reload and is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -76,8 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's proxies or cluster-wide settings were edited. Returns false if they match the previous file
-     * ({@code known}), the running configuration ({@code served}) or the defaults.
+     * Whether the file has new proxies or cluster-wide settings. To be new, they must differ from the previous file
+     * ({@code known}), from the running configuration ({@code served}) and from the defaults.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
@@ -88,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // Revisions from older Weir versions lack the access lists, which a rollback needs. So first make an
-                // empty update, which saves the current lists in a revision.
+                // First save the old lists in a revision, so that the operator can roll back to them. Revisions that
+                // were written by older Weir versions do not contain the lists.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -57,9 +57,9 @@ public final class Reload {
     private final UnsavedChanges unsaved = new UnsavedChanges();
 
     /**
-     * @param unresolved selects the host names that have no known address
-     * @param clusters rereads the cluster's keyring
-     * @param ended runs after each reload, before its result is published; must not throw
+     * @param unresolved a function that takes host names, and returns those without a known address
+     * @param clusters a function that rereads the keyring and prepares the new cluster settings
+     * @param ended a callback that runs after each reload, before the result is published; it must not throw
      */
     public Reload(
             Operations operations,
@@ -103,7 +103,7 @@ public final class Reload {
     private synchronized List<Change> run(
             String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
-        // close() waits for the background tasks, so their memory is freed even if the reload is refused.
+        // Closing the executor waits for its tasks. So a refused reload leaves no task behind that holds memory.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
@@ -246,14 +246,12 @@ public final class Reload {
             compared = Optional.empty();
         }
 
-        /** Pauses change tracking during a reload, so that edits to the file are not mistaken for API changes. */
+        /** Marks the start or end of a reload. This keeps the reload's changes from being reported as API changes. */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }
 
-        /**
-         * Compares the running configuration with the file. Empty if there is no file, or if {@code :revisions} is on.
-         */
+        /** Returns how the file differs from the running configuration; empty with {@code :revisions} or no file. */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -23,11 +23,11 @@ public final class ReloadForecast {
     private ReloadForecast() {}
 
     /**
-     * Lists the edits in this file that the running node would refuse in a reload. Empty if no node is found, or if an
-     * error occurs.
+     * Predicts which edits in this file the running node would refuse to reload. Returns an empty list if no node is
+     * found or an error occurs.
      *
-     * @param isReplacement whether the file is meant to replace a node's configuration file. If so, the node may also
-     *     be found through the file's {@code :pin-path}
+     * @param isReplacement true if the file will replace a node's configuration file. If no node uses the file yet, its
+     *     {@code :pin-path} identifies the node
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

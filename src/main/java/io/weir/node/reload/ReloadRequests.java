@@ -22,7 +22,7 @@ public final class ReloadRequests implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("weir-reload").daemon().factory());
 
-    /** @param reload runs a reload, given the reason to log; must not throw */
+    /** @param reload performs a reload and must not throw. Its argument is the reason for the reload, for the log */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }

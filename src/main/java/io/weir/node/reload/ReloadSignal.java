@@ -16,8 +16,8 @@ public final class ReloadSignal {
     private static final long POLL_MS = 10;
 
     /**
-     * Matches the SigIgn line of /proc/PID/status if SIGHUP (bit 0) is ignored. A JVM started with SIGHUP ignored never
-     * handles it.
+     * Detects in /proc/PID/status that a process ignores SIGHUP (bit 0 of SigIgn). A JVM that inherits this setting, as
+     * under nohup, cannot handle the signal.
      */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 

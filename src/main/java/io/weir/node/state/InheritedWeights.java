@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Guesses each target's state after an upgrade from a Weir version that wrote no state file.
  *
- * <p>A target in the pinned Maglev tables is assumed healthy. A missing target was probably unhealthy or drained, so
- * one health check decides: failure means unhealthy, and success means drained. This guess can mistake a health
- * override or an open circuit breaker for a drain.
+ * <p>Targets in the pinned Maglev tables are assumed healthy. Every other target gets one health check. If the check
+ * fails, the target is unhealthy. If it passes, Weir assumes that the target was drained, although a health override or
+ * an open circuit breaker could also have excluded it.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,8 +82,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Marks the targets in the Maglev tables as healthy, and returns health checks for the targets that have no slots.
-     * Skips the check if a stored drain, health override or circuit breaker state explains the missing slots.
+     * Infers health from the existing Maglev tables: a target with slots is healthy. Returns health checks for the
+     * other targets, except those that are known to be excluded by a drain, health override or circuit breaker.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()

@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether the state file with this header belongs to this Weir instance. That is assumed after a reboot, or if
-         * this process took over a pinned data path. Otherwise, as after {@code weir detach}, the header must contain
-         * the path of the current configuration file.
+         * Whether to restore the state file that has this header. The file is always restored after a reboot, or if
+         * this process took over a pinned data path. After {@code weir detach}, the file may belong to another load
+         * balancer, so its header must name the current configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -130,7 +130,7 @@ final class StateFile {
     /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
         if (written.filter(state::equals).isPresent() && exists()) {
-            written = Optional.of(state); // keep this instance, so that the next equals() can compare by identity
+            written = Optional.of(state); // speeds up the next equals(), which is fast for identical objects
             return;
         }
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The paths of the state files to remove when a configuration is replaced, as they would override it. Some may not
- * exist. The node-id file must stay, or the peers would report the old id as a dead node.
+ * The state files that would override a new configuration, and so must be deleted. Some may not exist. The node-id file
+ * is not listed: with a new id, the peers would report the old id as a dead node.
  *
- * @param revisions the configuration revision files, in removal order. Files that refer to a revision come first,
- *     because a dangling reference prevents the node from starting
+ * @param revisions the configuration revision files, in deletion order. References to a revision are deleted first,
+ *     because a node cannot start with a dangling reference
  * @param services the files for access lists, discovered targets, drains and standby
  * @param roles the file with the VRRP roles that keepalived last reported
  */

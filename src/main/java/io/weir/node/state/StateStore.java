@@ -40,7 +40,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The pause after a write, as a multiple of the write's duration. Writes are slow with many targets. */
+    /** After saving, pause for 10 times as long as the save took, because saving many targets is slow. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -113,7 +113,7 @@ public final class StateStore implements AutoCloseable {
         Set<String> checked = State.checkedProxies(desired);
         inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // Keep the saved "healthy" results only if this process took over a running data path.
+        // Forget which targets were healthy, unless the data path has kept running since the last process.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -122,8 +122,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now, in case this process crashes early. Without the file, the next process would
-            // assume an upgrade from an old Weir version; see isInherited().
+            // Create the health file now, in case this process crashes early. A missing file tells the next process
+            // that the BPF maps come from an old Weir version; see isInherited().
             observations.write(state);
         }
     }
@@ -161,12 +161,12 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        if (state != observedState) { // rebuild only after a change, because this visits every target
+        if (state != observedState) { // cache the result, because computing it visits every target
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write this file last. Older Weir versions stored drains in it, and this write erases them. The drains must
-        // reach the decisions file first, or a crash could lose them.
+        // Write the observations file after the decisions file. Older Weir versions kept drains in the observations
+        // file. If it were overwritten first, a crash between the two writes would lose those drains.
         observations.write(observed);
     }
 

@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers that take part in drains. A drain waits for their connections as well as this node's
- * @param inherited the targets that are assumed to be drained, after an upgrade from a version without a state file
- *     (see {@link InheritedWeights}). These drains are not sent to peers
+ * @param draining the peers whose connections a drain must also wait for
+ * @param inherited the targets that an older Weir version seems to have drained. That version had no state file, so
+ *     this is a guess (see {@link InheritedWeights}). These drains are not sent to peers
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,

@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. This class
- * does not evaluate keepalived's $ parameters or its conditions on the host name.
+ * Reads the VIPs, gratuitous ARP settings and notify FIFOs from keepalived.conf(5). It follows includes, but does not
+ * evaluate $ parameters or host name conditions.
  */
 public final class KeepalivedFile {
 
@@ -101,8 +101,8 @@ public final class KeepalivedFile {
     public List<String> withoutRefresh() {
         String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()
-                // A VIP with a virtual MAC normally needs no gratuitous ARP, because switches learn that MAC from the
-                // VRRP advertisements. But with vmac_xmit_base, the advertisements come from the real MAC.
+                // Skip VIPs with a virtual MAC, because switches learn that MAC from the VRRP advertisements. The
+                // exception is vmac_xmit_base, which sends the advertisements from the real MAC.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

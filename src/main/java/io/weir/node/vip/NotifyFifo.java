@@ -158,7 +158,7 @@ final class NotifyFifo implements AutoCloseable {
         return trouble;
     }
 
-    /** Closes the FIFO and lets the background tasks finish. An interrupt could abort the saving of a VRRP role. */
+    /** Closes the FIFO and waits for the tasks. Does not interrupt them, because one may be saving a VRRP role. */
     @Override
     public void close() {
         isClosed = true;

@@ -46,7 +46,7 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /** Guards changes of the fields below while the FIFO is being read. */
+    /** Once the FIFO reader is running, hold this lock to change the fields below. */
     private final Object lock = new Object();
 
     private volatile Map<String, VipRole> roles = Map.of();
@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * After a keepalived restart, forgets every VRRP instance except the given one. keepalived will report those that
-     * are still configured.
+     * If all VRRP instances had stopped and one now reports a new state, keepalived has restarted. Forgets the other
+     * instances in that case. keepalived will report them again if they are still configured.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {

@@ -43,10 +43,10 @@ public record Prediction(
 
     public record Hop(IpAddress address, String interfaceName) {}
 
-    /** The connection's entry in the flow table. The owner is a peer, or empty if this node owns the flow. */
+    /** A connection's entry in the flow table. {@code owner} is set only if the flow belongs to a peer. */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The connection has ended. "weir explain" then describes a new connection from the same client port. */
+        /** The state of an ended connection. "weir explain" predicts the next connection from that port instead. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_removed_counter_is_forgotten_after_more_than_16384_others_are_removed() {
+    void only_the_last_16384_removed_counters_are_remembered() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));
@@ -52,7 +52,7 @@ class MonotonicCountsTest {
         assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
     }
 
-    /** Forces an eviction by removing more targets than the metrics can remember. */
+    /** Weir keeps the counters of a limited number of removed targets. The test exceeds that limit. */
     @Test
     void counters_of_auto_discovered_targets_are_evicted_before_counters_of_configured_targets() {
         Map<Integer, long[]> first = Map.of(1, row(5, 50));
@@ -70,7 +70,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_metric_is_treated_as_removed_only_if_it_is_missing_from_a_whole_scrape() {
+    void a_counter_is_considered_removed_when_a_scrape_ends_without_updating_it() {
         Map<Integer, long[]> rows = Map.of(1, row(5, 50));
         counts.settle(Map.of("web", rows, "removed", rows));
 

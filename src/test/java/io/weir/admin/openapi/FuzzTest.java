@@ -25,8 +25,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random requests in any order never cause an internal error. A refused request changes nothing, and all answers match the
- * OpenAPI document.
+ * Sends random requests to the admin API. No request may cause an internal error, and a refused request must change
+ * nothing. Every response must match the OpenAPI document.
  */
 class FuzzTest {
 
@@ -145,7 +145,7 @@ class FuzzTest {
             JsonNode operation = route.map(
                             found -> contract.operation(found.method().name(), found.path()))
                     .orElseGet(
-                            // any route will do: all share one error schema
+                            // All routes have the same error schema, so pick any route.
                             () -> contract.operation("GET", "/api/v1/status"));
             contract.assertFits(contract.answerOf(operation, status), Rig.json(response), what);
         }

@@ -99,7 +99,7 @@ class ChecksTest {
     }
 
     @Test
-    void an_on_demand_check_uses_the_configured_health_check_if_a_proxy_is_named() {
+    void an_on_demand_check_can_use_the_health_check_settings_of_a_proxy() {
         String target = "127.0.0.1:" + server.getAddress().getPort();
         String check = "{\"type\": \"http\", \"path\": \"/by-host\", \"host\": \"app.example\"}";
         String proxy = "{\"name\": \"own\", \"listen\": {\"interfaces\": [\"eth0\"], \"port\": 81}, \"default-target\":"

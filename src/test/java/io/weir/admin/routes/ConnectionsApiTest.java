@@ -47,8 +47,8 @@ class ConnectionsApiTest {
         JsonNode full = Rig.json(rig.get("/api/v1/connections?limit=6"));
         JsonNode compact = Rig.json(rig.get("/api/v1/connections/compact?limit=6"));
 
-        // Rows 3 and 5 have the same target and SNI route as row 1 (counting from 0). So each is abbreviated to an
-        // array that refers to row 1.
+        // An abbreviated row is an array that starts with the index of a similar row. Here, two rows refer to index 1,
+        // because they have the same target and SNI route as that row.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)

@@ -129,8 +129,8 @@ class EventsTest {
     }
 
     /**
-     * Each force() call causes a health event and a weight event. The list of recent events contains only the health
-     * events. The test reads the weight events just to wait for both changes.
+     * The test marks a target as unhealthy and then as healthy. It waits for the two resulting weight events, to be
+     * sure that both changes were applied. Weight events do not appear in the list of recent events.
      */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {

@@ -12,7 +12,7 @@ class FieldsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{}", "{\"proxy\": null}"})
-    void a_required_text_that_is_absent_or_null_is_missing(String body) {
+    void a_required_string_field_must_be_present_and_not_null(String body) {
         Fields fields = new Fields(ApiJson.plain(body.getBytes(StandardCharsets.UTF_8)));
         fields.requiredText("proxy", "write a name");
 

@@ -43,7 +43,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void requests_for_duplicate_unknown_or_malformed_targets_are_refused() {
+    void the_api_refuses_a_target_that_is_a_duplicate_or_unknown_or_malformed() {
         assertThat(rig.post(TARGETS + "10.0.0.1:8080?weight=1", "").statusCode())
                 .isEqualTo(409);
         assertThat(rig.delete(TARGETS + "10.0.0.9:80").statusCode()).isEqualTo(404);
@@ -54,7 +54,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void the_api_refuses_to_add_a_target_list_file_and_suggests_a_cli_command() {
+    void the_api_refuses_to_add_a_target_file_and_names_the_command_to_use_instead() {
         assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
 
         rig.operations.replace(

@@ -36,7 +36,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void an_overfull_backlog_is_discarded_only_when_the_next_route_change_arrives() {
+    void one_oversized_batch_of_route_changes_is_kept_until_the_next_batch_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

@@ -26,7 +26,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class ShortConnectionTest {
 
     /**
-     * The number of connection fields that a {@link ShortConnection} omits. The test tries two values for each field.
+     * A {@link ShortConnection} shares this many fields, such as the VIP, with an earlier connection in the list. The
+     * test tries two values for each field.
      */
     private static final int SHARED = 8;
 
@@ -51,8 +52,8 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask that says which optional fields a connection has. Start with all fields set, so
-        // that the test notices if a NAT source or a traffic total leaks into a later connection.
+        // Each number is a bit mask of one connection's optional fields. The connections with a NAT source or traffic
+        // totals come first. The test then fails if a later connection wrongly inherits those values.
         List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),

@@ -220,7 +220,7 @@ class AccessTest {
     }
 
     @Test
-    void the_cors_wildcard_allows_only_reads_if_no_api_key_is_configured() throws IOException {
+    void without_an_api_key_the_cors_wildcard_gives_read_only_access() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
         try (Rig rig = new Rig(settings)) {
             String[] origin = {"Origin", "https://evil.example"};
@@ -325,7 +325,7 @@ class AccessTest {
         }
     }
 
-    /** Opens more connections with unfinished requests than the admin API's connection limit allows. */
+    /** Opens 280 connections, which exceeds the admin API's limit. Each sends only part of a request. */
     @Test
     @Timeout(120) // generous, because it only has to catch a hung test
     void unfinished_requests_do_not_block_other_clients() throws IOException {

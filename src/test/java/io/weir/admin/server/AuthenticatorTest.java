@@ -110,14 +110,14 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void without_an_api_key_only_the_dashboard_and_listed_origins_may_write(
+    void if_no_api_key_is_configured_write_requests_from_unlisted_foreign_origins_are_refused(
             String allowed, String origin, Access access, String answer) {
         assertThat(answer(callers(Optional.empty(), allowed), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(answer);
     }
 
     @Test
-    void an_explicitly_listed_origin_may_write_even_if_the_list_also_has_a_wildcard() {
+    void a_cors_wildcard_does_not_remove_write_access_from_a_listed_origin() {
         Authenticator callers = callers(Optional.empty(), "*", "https://ops.example");
         assertThat(answer(callers, Access.WRITE, caller("::1", "Origin", "https://ops.example")))
                 .isEqualTo("WRITE");

@@ -57,7 +57,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_client_can_read_the_first_json_field_of_a_response_before_the_rest_arrives() throws IOException {
+    void the_paging_cursor_can_be_read_before_the_whole_response_has_arrived() throws IOException {
         CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient.Pending page = clientOf(exchange -> {
                     exchange.sendResponseHeaders(200, 0);

@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_tolerates_configuration_errors_only_with_a_custom_pin_path() {
+    void detach_refuses_an_invalid_configuration_file_unless_the_file_sets_a_custom_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();

@@ -91,10 +91,10 @@ class ConnectionPrinterTest {
 
     @Test
     void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
-        // This fake server simulates a node that dies after sending the first page. A real node could not be stopped in
-        // time, because the CLI prefetches the second page.
+        // This fake node serves only the first page. The test could not stop a real node in time, because the CLI
+        // prefetches the second page.
         //
-        // Like an older Weir version, the server answers 404 for connections/compact.
+        // The fake node does not support connections/compact. It answers 404, as older Weir versions do.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
@@ -128,8 +128,8 @@ class ConnectionPrinterTest {
 
     @ParameterizedTest
     @CsvSource({"404, true", "429, false", "500, false", "503, false"})
-    void the_cli_falls_back_to_the_plain_connection_list_only_if_the_compact_list_returns_404(
-            int status, boolean fallsBack) throws IOException {
+    void only_a_404_from_the_compact_endpoint_makes_the_cli_try_the_plain_endpoint(int status, boolean fallsBack)
+            throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(3);

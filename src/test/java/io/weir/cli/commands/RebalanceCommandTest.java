@@ -52,7 +52,6 @@ class RebalanceCommandTest extends NodeCommandFixture {
         assertThat(rig.openConnections()).isEqualTo(20);
     }
 
-    /** Also checks that a second rebalance finds nothing to reset. */
     @Test
     void rebalance_reports_the_number_of_reset_connections_as_json() throws IOException {
         rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));

@@ -89,7 +89,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_check_command_needs_no_running_node_unless_the_diff_option_is_given() throws IOException {
+    void the_check_command_needs_a_running_node_only_for_the_diff_option() throws IOException {
         String nowhere = "http://127.0.0.1:" + closedPort();
         services.environment.put("WEIR_URL", nowhere);
         assertThat(run("check", "-c", "any.edn")).isEqualTo(ExitCode.DONE);

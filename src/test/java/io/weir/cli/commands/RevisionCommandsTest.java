@@ -81,7 +81,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
      * outdated file. {@code --restore} must skip that check.
      */
     @Test
-    void restoring_a_backup_skips_the_check_for_an_outdated_file() throws IOException {
+    void a_backup_can_be_restored_even_if_it_is_based_on_an_old_revision() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -95,7 +95,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_backup_with_embedded_access_lists_may_exceed_the_size_limit_of_a_configuration_file() throws IOException {
+    void a_backup_may_be_larger_than_the_size_limit_for_configuration_files() throws IOException {
         String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
         Path backup = Files.writeString(directory.resolve("backup.edn"), text);
 
@@ -187,7 +187,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_command_with_the_if_needed_flag_still_applies_a_real_change() {
+    void the_if_needed_option_does_not_skip_a_command_that_changes_the_configuration() {
         rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

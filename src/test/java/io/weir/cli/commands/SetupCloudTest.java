@@ -32,11 +32,11 @@ class SetupCloudTest extends SetupFixture {
     }
 
     /**
-     * The NAT source address 10.7.0.81 is outside all local subnets. That is allowed with --address-hook, because the
-     * hook makes the cloud provider route the address to this host.
+     * With --address-hook, the cloud provider routes the NAT source address to this host. So setup accepts 10.7.0.81,
+     * although it is in no local subnet.
      */
     @Test
-    void setup_uses_the_routing_table_to_choose_the_interface_of_an_off_subnet_nat_address() {
+    void setup_finds_the_interface_for_a_nat_address_outside_all_local_subnets() {
         assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
                 .isZero();
         assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");

@@ -79,7 +79,7 @@ class SetupCommandTest {
         assertThat(byAnswers).isEqualTo(services.written);
     }
 
-    /** Also checks that an empty answer selects the default. */
+    /** Semicolons separate the answers. The first answer is empty, which selects the default port. */
     @Test
     void setup_prompts_only_for_missing_options() {
         assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
@@ -92,7 +92,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void a_node_of_an_ha_pair_cannot_be_its_own_backend_in_nat_mode(String own, String error) {
+    void setup_refuses_a_local_backend_for_a_failover_pair_in_nat_mode(String own, String error) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -127,7 +127,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_warns_that_the_join_token_is_used_up_after_a_dry_run_or_a_cancellation() {
+    void setup_warns_that_a_dry_run_or_a_cancelled_join_has_used_up_the_token() {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
@@ -142,7 +142,8 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
-    void joining_a_cluster_suggests_the_backend_command_only_in_dsr_mode(String options, boolean isMentioned) {
+    void setup_with_the_join_option_prints_a_hint_about_configuring_backends_only_in_dsr_mode(
+            String options, boolean isMentioned) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
         services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));
@@ -189,7 +190,7 @@ class SetupCommandTest {
         assertThat(services.written).isEmpty();
     }
 
-    /** Also checks that the first run creates the keyring, and that a second run keeps it. */
+    /** The test runs setup twice. The second run must not overwrite the keyring. */
     @Test
     void setup_prints_the_command_to_run_on_the_failover_peer() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))

@@ -57,7 +57,8 @@ class SetupNodesAsBackendsTest extends SetupFixture {
         "--mode full-nat --bgp 192.0.2.254 -t 192.0.2.1, without --bgp",
         "--mode full-nat -t 127.0.0.1,                   cannot reach the backend 127.0.0.1"
     })
-    void setup_refuses_unsupported_ways_to_run_a_backend_on_a_load_balancer_host(String options, String error) {
+    void setup_refuses_a_backend_on_the_load_balancer_host_if_the_options_do_not_support_it(
+            String options, String error) {
         assertThat(setup("--vip 192.0.2.80 --peer 192.0.2.2 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

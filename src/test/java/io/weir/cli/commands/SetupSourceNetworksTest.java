@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests {@code weir setup} with BGP and a source network, the prefix from which the nodes take their source addresses
- * for full NAT. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1.
+ * Tests {@code weir setup} with BGP and full NAT. Each node takes its NAT source address from a shared prefix, called
+ * the source network. The test host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1.
  */
 class SetupSourceNetworksTest extends SetupFixture {
 
@@ -31,7 +31,7 @@ class SetupSourceNetworksTest extends SetupFixture {
         assertThat(settings.sourceNetworks()).containsExactly(Cidr.parse("10.9.0.0/28"));
     }
 
-    /** Also checks that setup does not add the source address to any interface. */
+    /** The source address is only announced by BGP. Setup must not add it to any interface. */
     @Test
     void setup_configures_bgp_to_announce_a_source_address_given_in_cidr_notation() {
         assertThat(setup(NODE + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))
@@ -58,7 +58,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void without_a_nat_source_prefix_setup_warns_that_connections_cannot_fail_over() {
+    void setup_warns_about_failover_if_no_nat_source_prefix_is_given() {
         assertThat(setup(TWO_ARMS)).isZero();
         assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
     }
@@ -112,7 +112,7 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     @Test
-    void joining_a_cluster_sets_the_source_address_without_relying_on_config_comments() {
+    void a_joining_node_gets_its_source_address_even_if_the_config_file_has_no_comments() {
         assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSources("10.9.0.2");
@@ -124,7 +124,7 @@ class SetupSourceNetworksTest extends SetupFixture {
             --source-address 10.9.0.1 | is the inviting node's source address
             --source-address 10.9.1.2 | is not in the cluster's :source-networks
             """)
-    void a_joining_node_is_refused_if_it_has_no_source_address_of_its_own(String options, String error) {
+    void joining_a_cluster_requires_a_valid_and_unique_nat_source_address(String options, String error) {
         assertThat(join(invitingFile(), options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

@@ -83,7 +83,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void status_prints_the_same_tables_if_an_older_node_lacks_the_pools_endpoint() throws IOException {
+    void the_status_command_also_works_with_an_older_node_that_has_no_pools_endpoint() throws IOException {
         rig.routeByName();
         count();
         ProxyStatus web = rig.operations.status().proxies().getFirst();
@@ -181,7 +181,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void without_a_terminal_the_top_command_prints_plain_text_without_escape_sequences() throws IOException {
+    void the_top_command_prints_no_escape_sequences_if_there_is_no_terminal() throws IOException {
         count();
         assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())

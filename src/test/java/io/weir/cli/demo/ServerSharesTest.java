@@ -42,7 +42,7 @@ class ServerSharesTest {
     }
 
     @Test
-    void the_demo_fails_if_its_results_contain_an_unknown_server() {
+    void the_demo_fails_if_a_result_line_names_an_unknown_server() {
         assertThatThrownBy(() -> ServerShares.parse(List.of("refused 10"), WEIGHTS))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("refused 10");

@@ -101,8 +101,7 @@ class DoctorBackendsTest {
     }
 
     /**
-     * Expects two kinds of problem: unreachable backends, and a backend that replies through this host instead of the
-     * VRRP master.
+     * 10.9.0.1 and 10.0.0.9 are unreachable. 10.0.0.1 wrongly sends its replies through this host, not the VRRP master.
      */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {

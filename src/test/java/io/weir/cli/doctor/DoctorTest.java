@@ -66,7 +66,7 @@ class DoctorTest {
     }
 
     @Test
-    void doctor_probes_a_link_local_backend_through_the_interface_in_the_ipv6_zone_id() {
+    void doctor_reports_an_unknown_interface_in_a_link_local_backend_address() {
         assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

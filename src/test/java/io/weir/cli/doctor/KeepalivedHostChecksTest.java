@@ -31,7 +31,7 @@ class KeepalivedHostChecksTest {
             1 | /usr/libexec/keepalived/weir-ready                       |
             0 | /usr/bin/bash /usr/bin/weir-ready                        |
             """)
-    void doctor_suggests_another_command_if_selinux_would_confine_a_keepalived_script(
+    void doctor_suggests_a_fix_if_selinux_would_restrict_a_keepalived_script(
             String enforce, String command, String replacement) throws IOException {
         write("sys/fs/selinux/enforce", enforce);
         List<String> warnings = selinux(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));

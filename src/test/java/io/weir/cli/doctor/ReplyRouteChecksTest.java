@@ -31,8 +31,8 @@ class ReplyRouteChecksTest {
     })
     void the_doctor_checks_that_bgp_announces_the_nat_source_addresses(
             String router, String exported, Finding.Level level) {
-        // The check passes only if BGP announces the NAT source prefix, 10.9.0.0/28, to a router on the interface
-        // that leads to the backend.
+        // The backend's router needs a route to the NAT source addresses, 10.9.0.0/28. Announcing them to a router on
+        // another interface is not enough.
         BgpStatus status = new BgpStatus(
                         List.of(),
                         List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),

@@ -96,7 +96,7 @@ class VipChecksTest {
     }
 
     @Test
-    void a_notify_fifo_path_that_differs_between_keepalived_and_weir_is_reported() throws IOException {
+    void doctor_reports_when_keepalived_and_weir_use_different_notify_fifos() throws IOException {
         assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
                 .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
     }
@@ -141,7 +141,7 @@ class VipChecksTest {
 
     /** Inside a container, the keepalived process is not visible, so the doctor looks for keepalived's socket. */
     @Test
-    void in_a_container_the_doctor_detects_keepalived_and_checks_a_mounted_keepalived_conf() throws IOException {
+    void the_doctor_can_check_keepalived_from_inside_a_container() throws IOException {
         VipChecks checks = checks("192.0.2.1");
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         Path file = directory.resolve("keepalived.conf");

@@ -68,8 +68,8 @@ class RoomCheckTest {
     @Tag("slow")
     @ParameterizedTest
     @CsvSource({"6000, " + PAIR + ", slots are taken", "16383, {:ip \"10.0.0.1\" :port #}, no room for target"})
-    void the_check_command_and_startup_give_the_same_error_for_an_oversized_configuration(
-            int routes, String targets, String why) throws IOException {
+    void weir_check_predicts_the_startup_error_for_an_oversized_configuration(int routes, String targets, String why)
+            throws IOException {
         Path file = file(routes, targets);
         String message = catchThrowableOfType(CommandFailure.class, () -> program.check(file))
                 .problems()
@@ -91,7 +91,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void a_route_that_reuses_an_existing_maglev_table_is_accepted_even_if_the_bpf_map_is_full() throws IOException {
+    void a_route_needs_no_free_slots_if_it_shares_an_existing_maglev_table() throws IOException {
         String refusal = catchThrowableOfType(CommandFailure.class, () -> program.check(file(6000, PAIR)))
                 .problems()
                 .getFirst();
@@ -105,7 +105,7 @@ class RoomCheckTest {
 
     @Tag("slow")
     @Test
-    void a_possible_bpf_map_overflow_is_only_a_warning_if_it_depends_on_dns_results() throws IOException {
+    void the_config_check_warns_if_dns_results_could_overflow_a_bpf_map() throws IOException {
         assertThat(program.check(file(6000, PAIR.replace(":ip \"10.0.0.2\"", ":host \"app.example\"")))
                         .warnings())
                 .anySatisfy(line -> assertThat(line).contains("if each host name", "slots are taken"));

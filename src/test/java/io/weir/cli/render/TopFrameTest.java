@@ -24,8 +24,8 @@ class TopFrameTest {
             """;
 
     /**
-     * Fake admin API data at one point in time. {@code rows} has one JSON object per target, and is used as both the
-     * health response and the traffic response.
+     * Fake admin API responses at one point in time. {@code rows} has one JSON object per target, with the target's
+     * health and traffic counters.
      */
     private record Sample(long seconds, JsonNode rows, List<FailureView> failures) {
         TrafficCounters traffic() {
@@ -125,7 +125,7 @@ class TopFrameTest {
     }
 
     @Test
-    void a_shared_target_has_one_row_per_proxy() throws IOException {
+    void a_target_that_two_proxies_use_is_shown_in_two_rows() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
         TopFrame frame = frame(sample(1, rows), sample(2, rows));
         assertThat(frame.targets()).hasSize(2);

@@ -78,7 +78,7 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** The setup in this test also replaced bird.conf, so undoing it must restart BIRD. */
+    /** Also checks that the undo restarts BIRD, because it restores bird.conf. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
         // Simulate an earlier setup that replaced bird.conf and created two networkd files.

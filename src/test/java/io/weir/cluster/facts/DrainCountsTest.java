@@ -126,7 +126,7 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // The peer's cancellation has a very old timestamp, but must still override the restored drain.
+        // The cancellation must take effect even if its timestamp is very old.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -61,7 +61,7 @@ class FactExchangeTest extends FactExchangeFixture {
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
 
-    /** Also checks that a node with no live peers becomes ready by itself after three seconds. */
+    /** A node without live peers stops waiting, and becomes ready after three seconds. */
     @Test
     void a_node_is_ready_once_a_peer_has_sent_its_target_states() {
         FactExchange exchange = exchange(Sync.DEFAULT);

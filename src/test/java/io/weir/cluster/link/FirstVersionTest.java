@@ -126,7 +126,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_test_implementation_of_protocol_version_1_reproduces_a_recorded_session() throws Exception {
+    void the_simulated_version_1_node_sends_the_same_bytes_as_in_a_recorded_session() throws Exception {
         ByteArrayOutputStream byCaller = new ByteArrayOutputStream();
         FirstVersion caller =
                 first(identity("caller", 3), 0x11, new ByteArrayInputStream(recorded("toCaller")), byCaller);
@@ -146,7 +146,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_reproduces_the_server_side_of_a_recorded_version_1_handshake_byte_for_byte() throws IOException {
+    void the_reply_to_a_version_1_handshake_matches_the_recorded_bytes() throws IOException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         Session session = new Handshake(identity("called", 4), Pair.ONE, false, repeating(0x22), () -> {
                     throw new AssertionError("version 1 has no ephemeral keys");
@@ -180,7 +180,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_client_that_requires_forward_secrecy_refuses_a_server_with_protocol_version_1() throws Exception {
+    void a_client_refuses_a_version_1_server_if_forward_secrecy_is_required() throws Exception {
         FirstVersion called = first(Pair.CALLED, 0x22, toCalled.out, toCaller.in);
         CompletableFuture<Session> calling = Pair.async(toCalled.in, () -> caller(true));
         assertThatThrownBy(called::answer).isInstanceOf(IOException.class);

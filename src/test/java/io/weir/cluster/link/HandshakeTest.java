@@ -134,8 +134,8 @@ class HandshakeTest {
     }
 
     /**
-     * A node that did not see the original session cannot recognize the replay. It still refuses the recorded messages,
-     * because it chooses a new nonce and therefore derives different session keys.
+     * The second node has never seen these messages, so its replay detection does not trigger. But its new nonce leads
+     * to different session keys, so the replay fails with WRONG_KEY.
      */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {

@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
 class InvitationsTest {
 
     @Test
-    void joining_with_an_unknown_token_fails_with_a_refused_token_error() throws Exception {
+    void a_node_cannot_join_with_an_unknown_token() throws Exception {
         assertThat(failureAfter(Reply.noKey().bytes())).hasMessageContaining("refused the token");
     }
 
     @Test
-    void the_join_error_reports_an_interruption_if_the_peer_disconnects_during_the_handshake() throws Exception {
+    void a_disconnect_during_the_join_handshake_is_reported_as_an_interruption() throws Exception {
         assertThat(failureAfter(new byte[0])).hasMessageContaining("timed out or was interrupted");
     }
 
     @Test
-    void the_join_error_reports_a_wrong_protocol_if_another_service_answers_on_the_port() throws Exception {
+    void joining_fails_with_a_protocol_error_if_the_port_belongs_to_another_service() throws Exception {
         assertThat(failureAfter(new byte[200])).hasMessageContaining("does not use the cluster protocol");
     }
 

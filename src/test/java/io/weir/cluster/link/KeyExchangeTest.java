@@ -43,8 +43,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * Tests forward secrecy: an attacker records a session, later obtains the pre-shared key, and tries to decrypt the
-     * recording with every key that can be derived from the pre-shared key.
+     * Tests forward secrecy. The test derives session keys from the pre-shared key and the recorded handshake, as an
+     * attacker would. These keys must not decrypt the traffic.
      */
     @Test
     void a_leaked_pre_shared_key_cannot_decrypt_a_recorded_session() throws IOException {
@@ -61,8 +61,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * The positive control for the forward secrecy test. Protocol version 1 has no forward secrecy, so the same
-     * decryption attempt must succeed here.
+     * Proves that the decryption code in the previous test works. Protocol version 1 has no forward secrecy, so its
+     * sessions can be decrypted.
      */
     @Test
     void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
@@ -98,7 +98,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_wrong_key_with_the_right_key_id_is_refused_before_any_public_key_operation() {
+    void a_caller_without_the_shared_key_causes_no_public_key_operation() {
         byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
         byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));

@@ -40,7 +40,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_damaged_revision_file_does_not_cause_other_revisions_to_be_lost_or_renumbered() {
+    void a_damaged_revision_does_not_affect_the_rest_of_the_history() {
         List<Header> chain = chain(6);
         History history = of(chain).without(chain.get(1)).without(chain.get(3));
 
@@ -68,7 +68,7 @@ class HistoryTest {
     }
 
     @Test
-    void two_nodes_that_start_with_different_access_lists_conflict_only_until_the_next_revision() {
+    void a_new_revision_resolves_a_conflict_between_the_initial_access_lists_of_two_nodes() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -81,11 +81,11 @@ class HistoryTest {
     }
 
     /**
-     * Older Weir versions do not store access lists in a revision. The revision {@code plain} simulates such a version.
-     * Apart from the list, it has the same text as {@code withList}.
+     * This happens if two Weir versions load the same configuration file. The newer version embeds the access lists in
+     * its revision, and the older version does not.
      */
     @Test
-    void two_initial_revisions_do_not_conflict_if_one_merely_lacks_the_access_lists() {
+    void the_same_initial_configuration_with_and_without_embedded_access_lists_is_no_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -106,8 +106,7 @@ class HistoryTest {
 
     @Test
     void a_conflicting_revision_is_reported_even_if_its_parent_is_very_old() {
-        // The conflicting revision "other" branches off revision 1. Revisions 2 to 10 have been pruned from the
-        // history.
+        // Revision 1 is the parent of "other". The history has revisions 1 and 11 to 210; the rest were pruned.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
@@ -116,7 +115,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_conflict_between_initial_configurations_is_not_reported_again_once_resolved() {
+    void a_resolved_conflict_between_initial_configurations_is_not_reported_again() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

@@ -71,10 +71,7 @@ class RevisionFilesTest {
         }
     }
 
-    /**
-     * The file "running" records which configuration revision the node last ran. Weir normally pads this file with
-     * zeros, but must also accept it without padding, as in this test.
-     */
+    /** The test writes the state file without its usual zero padding. Weir must still be able to read it. */
     @Test
     void the_last_running_revision_is_read_from_a_state_file_in_format_version_1() throws IOException {
         Files.writeString(
@@ -87,7 +84,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void deleted_files_of_the_running_revision_and_its_parent_revision_are_recreated() throws IOException {
+    void a_repair_recreates_the_files_of_the_current_and_previous_revisions() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision second = after(first, "second");

@@ -25,7 +25,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** Returns one difference for each {@link Effect} that the importer reported. */
+    /** Returns the differences in behavior that the importer has warned about. */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects.stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

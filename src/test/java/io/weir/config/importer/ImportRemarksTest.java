@@ -90,7 +90,7 @@ class ImportRemarksTest extends ImportFixture {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void an_import_reports_looser_access_rules_and_omitted_services_as_breaking_changes(String input, String cause)
+    void an_import_reports_a_breaking_change_if_it_drops_a_service_or_loosens_access_rules(String input, String cause)
             throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");

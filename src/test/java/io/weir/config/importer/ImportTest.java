@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the keys that the import generates from HAProxy, nginx and keepalived configurations. */
+/** Tests the conversion of HAProxy, nginx and keepalived directives to Weir's configuration keys. */
 class ImportTest extends ImportFixture {
 
     @ParameterizedTest

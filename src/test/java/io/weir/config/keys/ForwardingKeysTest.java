@@ -42,7 +42,7 @@ class ForwardingKeysTest {
         return ServiceOptions.of(file.desired().proxies().getFirst(), protocol, Settings.DEFAULT);
     }
 
-    /** For example, an IPv6 VIP needs IPv4/IPv6 translation if all its default targets are IPv4. */
+    /** A proxy needs translation if, for example, its VIP is IPv6 and all its default targets are IPv4. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         :address '2001:db8::80'                  | V4 | ``
@@ -60,8 +60,8 @@ class ForwardingKeysTest {
     }
 
     /**
-     * Each of these configurations was valid before Weir could translate between IPv4 and IPv6. An upgrade must not
-     * enable translation for them, because clients could then reach targets that were unreachable before.
+     * Older Weir versions accepted these configurations, and did not translate between IPv4 and IPv6. Translation must
+     * stay off after an upgrade, or clients could suddenly reach more targets.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
@@ -107,7 +107,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_first_ipv4_VIP_and_the_first_ipv6_VIP_are_candidates_for_the_nat_source_address() {
+    void full_nat_can_use_the_first_VIP_of_each_address_family_as_its_source_address() {
         ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
 
         assertThat(options(file, Protocol.TCP).vips())
@@ -174,7 +174,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void forwarding_options_survive_a_round_trip_through_text_and_appear_in_a_diff() {
+    void forwarding_options_can_be_written_parsed_and_compared() {
         Desired plain = file("", "V4", FULL_NAT).desired();
         Desired all = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
                 .desired();

@@ -184,7 +184,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void the_check_for_mistyped_percentage_weights_skips_groups_with_an_srv_target() {
+    void weights_that_do_not_sum_to_100_are_not_reported_if_the_group_has_an_srv_target() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();

@@ -23,7 +23,7 @@ class MappedListTest {
     }
 
     @Test
-    void two_items_are_the_same_only_if_they_come_from_the_same_value_and_mapping_function() {
+    void mapped_list_items_are_compared_by_source_value_and_mapping_function() {
         List<?> ports = written(PORTS, 80, 443);
 
         assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();
@@ -34,7 +34,7 @@ class MappedListTest {
     }
 
     @Test
-    void targets_that_differ_only_in_their_options_are_not_the_same() {
+    void a_target_counts_as_changed_when_only_its_options_change() {
         Target first = Target.of(Endpoint.parse("10.0.0.1:80"), 100);
         Target second = Target.of(Endpoint.parse("10.0.0.2:80"), 100);
         List<Target> targets = List.of(first, second);

@@ -63,7 +63,7 @@ class SetupModesTest extends FirstHostFixture {
 
     @Test
     void a_two_arm_failover_pair_needs_an_explicit_source_address_for_full_nat() {
-        // The VIP is on eth0, and the backend is reached through eth1.
+        // "Two-arm" means that the VIP and the backend are on different interfaces, here eth0 and eth1.
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -93,8 +93,8 @@ class SetupModesTest extends FirstHostFixture {
     }
 
     @Test
-    void a_failover_pair_uses_its_ipv4_VIP_as_the_nat_source_for_both_ipv4_and_ipv6_clients() throws IOException {
-        // The backend has only IPv4, so connections from IPv6 clients are also translated to an IPv4 source address.
+    void a_failover_pair_uses_its_ipv4_VIP_as_the_nat_source_even_for_ipv6_clients() throws IOException {
+        // The backend has only an IPv4 address, so even IPv6 clients need an IPv4 source address.
         Desired desired =
                 read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
 

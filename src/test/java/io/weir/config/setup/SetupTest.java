@@ -141,9 +141,9 @@ class SetupTest extends FirstHostFixture {
     }
 
     @Test
-    void rerunning_setup_keeps_the_vip_in_the_startup_address_list() {
-        // The host already has the VIP 192.0.2.251, so a first setup does not list it. The second assertion simulates a
-        // rerun: the old list contains the VIP, so the new list must keep it.
+    void the_vip_is_still_added_at_startup_after_setup_runs_a_second_time() {
+        // The host already has the VIP 192.0.2.251, so setup normally does not add it at startup. But if an earlier
+        // setup run added the VIP, a rerun must keep adding it.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

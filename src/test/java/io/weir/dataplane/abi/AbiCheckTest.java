@@ -76,7 +76,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void generated_structs_have_exactly_the_fields_of_the_compiled_structs() {
+    void the_generated_java_classes_have_the_same_fields_as_the_c_structs() {
         assertThat(SUBJECTS.stream().flatMap(subject -> Arrays.stream(subject.getDeclaredClasses())))
                 .isNotEmpty()
                 .allSatisfy(struct -> {

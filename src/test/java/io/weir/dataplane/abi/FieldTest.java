@@ -20,7 +20,7 @@ class FieldTest {
         "8, false, f1e2d3c4b5a69788, 8897a6b5c4d3e2f1",
         "8, true, f1e2d3c4b5a69788, f1e2d3c4b5a69788"
     })
-    void a_struct_field_is_read_and_written_as_an_unsigned_number_in_its_declared_byte_order(
+    void struct_fields_are_unsigned_and_use_their_declared_byte_order(
             int width, boolean bigEndian, String number, String stored) {
         Field field = new Field("x", 3, width, 2, bigEndian);
         long value = Long.parseUnsignedLong(number, 16);

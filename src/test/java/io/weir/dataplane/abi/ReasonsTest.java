@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * The reason codes that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE. These drops do not happen in the BPF
-     * function {@code refuse()}, but for example in a NIC. {@code is_drop()} returns false for these codes.
+     * The reason codes for packets that are dropped outside the BPF function {@code refuse()}, for example by a NIC.
+     * {@code bpf/abi/reason.h} marks them as DROPPED_ELSEWHERE, and {@code is_drop()} returns false for them.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
@@ -46,9 +46,8 @@ class ReasonsTest {
     }
 
     /**
-     * Checks the C function {@code is_drop()} at compile time. The test generates one check per reason code. The
-     * optimizer removes each check that passes. A failing check leaves a call to a function with the "error" attribute,
-     * so the compilation fails.
+     * Generates C code that calls an error function if {@code is_drop()} is wrong for a reason code. If all results are
+     * right, the optimizer removes these calls. Any remaining call makes the compilation fail.
      */
     @Test
     void the_bpf_code_treats_the_right_reason_codes_as_drops() {

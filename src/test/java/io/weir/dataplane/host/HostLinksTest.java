@@ -45,16 +45,15 @@ class HostLinksTest {
     }
 
     @Test
-    void vlan_stripping_is_flagged_only_for_nics_with_a_vlan_device() {
-        // The argument of host() says whether the NICs strip VLAN tags. Of the two interfaces CARD and PORT, only CARD
-        // has a VLAN device.
+    void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
+        // CARD has a VLAN device, and PORT has none. host(_ -> true) simulates NICs that strip VLAN tags.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void a_bond_and_its_members_get_the_tag_stripping_flag_if_the_bond_has_a_vlan() {
+    void a_vlan_on_a_bond_marks_the_bond_and_its_members_as_stripping_vlan_tags() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

@@ -46,7 +46,7 @@ class KernelErrorsTest {
         Errno.EBUSY + ",false",
         Errno.EEXIST + ",false"
     })
-    void an_error_mentions_the_old_kernel_only_if_a_kernel_upgrade_could_fix_it(int errno, boolean blamed) {
+    void an_error_message_blames_the_kernel_version_only_if_an_upgrade_could_help(int errno, boolean blamed) {
         KernelRequirements old = new KernelRequirements("5.14", () -> Optional.of(List.of(KernelFeature.TIMERS)));
         DataplaneException failure =
                 KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));

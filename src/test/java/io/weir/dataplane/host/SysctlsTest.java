@@ -26,7 +26,7 @@ class SysctlsTest {
 
     /** The error must not suggest mounting the host's /proc/sys/net if it is mounted already. */
     @Test
-    void the_error_suggests_a_volume_mount_only_for_a_read_only_sysctl_directory() {
+    void a_failed_sysctl_write_suggests_a_volume_mount_only_if_the_file_system_is_read_only() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
         assertThat(Sysctls.refused(OWN, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");

@@ -72,7 +72,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void the_flow_expiry_timer_can_be_restarted_by_any_program_that_shares_its_map() {
+    void two_copies_of_the_bpf_programs_can_both_restart_their_shared_expiry_timer() {
         try (BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
                 objects.startExpiry();
@@ -93,7 +93,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void closing_the_bpf_objects_unloads_a_preloaded_program_and_prevents_further_loads() {
+    void close_unloads_preloaded_programs_and_later_loads_fail() {
         BpfObjects closed = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
         int settings = closed.map(MapShape.SETTINGS).info().id();
         closed.preload(BpfObjects.XDP);

@@ -76,7 +76,7 @@ class MigrationTest {
     }
 
     @Test
-    void the_flow_fields_needed_for_an_upgrade_have_the_same_offsets_as_in_the_second_release() {
+    void the_flow_struct_stays_compatible_with_the_second_release() {
         assertThat(releasedRecord("scales").fields())
                 .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());

@@ -63,7 +63,10 @@ class ConfiguredTargetsTest {
         return endpoint.address().low() & 255;
     }
 
-    /** Parses a configuration. Like an API call, it reuses the previous configuration's objects for unchanged parts. */
+    /**
+     * Parses a configuration. Unchanged proxies and routes keep their objects from {@code before}, as they do after a
+     * real API call.
+     */
     private static Desired desired(String text, Desired before) {
         return new Desired(
                 Arrays.stream(text.strip().split("; "))

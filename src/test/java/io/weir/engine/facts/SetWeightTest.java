@@ -27,10 +27,10 @@ class SetWeightTest {
                 "test");
     }
 
-    /** The flag under test is {@code :optional true}, which allows a target's host name to be unresolvable. */
+    /** A target with {@code :optional true} is accepted even if its host name does not resolve. */
     @ParameterizedTest
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
-    void changing_the_weight_of_one_target_keeps_the_optional_flag_of_another(
+    void an_optional_target_stays_optional_when_another_target_gets_a_new_weight(
             String source, String hostname, int defaultWeight, int sourceWeight, int sniWeight) {
         State before = StateFold.fold(State.UNKNOWN, new Event.Apply(desired(5, 5, 5)), 0);
         Event change = new Event.SetWeight(

@@ -27,8 +27,9 @@ class BackupsTest {
     private final Rig rig = new Rig();
 
     /**
-     * The columns are the proxy options, the events, and the numbers of the targets that get connections afterwards. An
-     * event is a symbol and a target's number: "-" is a failure, "+" a recovery, "d" a drain and "u" an undrain.
+     * The columns are the proxy options, the events, and the targets in use afterwards ("12" means targets 1 and 2).
+     * The event "-1" means that target 1 fails, "+1" that it recovers, "d1" that it is drained, and "u1" that it is
+     * undrained.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

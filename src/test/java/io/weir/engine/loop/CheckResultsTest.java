@@ -86,7 +86,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_new_target_added_by_a_route_gets_no_traffic_before_its_first_health_check() {
+    void a_new_target_in_a_route_gets_no_traffic_until_it_is_health_checked() {
         healthy("web: eth0 80 reject" + TWO);
 
         rig.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
@@ -95,7 +95,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void unchecked_targets_are_preferred_to_failed_targets_if_none_is_healthy() {
+    void if_no_target_is_healthy_traffic_goes_to_the_targets_that_are_not_checked_yet() {
         rig.apply(CHECKED, "web: eth0 80" + THREE);
         assertThat(weights()).containsExactly(40, 40, 20);
 
@@ -104,7 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** The test needs the option "reject". Without it, a proxy with no healthy target uses its unchecked targets. */
+    /** "reject" turns off the fallback that sends traffic to unchecked targets when no target is healthy. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
@@ -143,8 +143,8 @@ class CheckResultsTest {
 
     @Test
     void enabling_health_checks_keeps_the_existing_targets_in_service() {
-        // Start with two targets, and then enable health checks and add a third. Only the new target must wait for a
-        // check.
+        // The second apply() enables health checks and adds a third target. The new target has weight 0 until it is
+        // checked.
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -166,7 +166,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void the_alert_distinguishes_failed_targets_from_a_missing_local_route(String whenNone) {
+    void the_alert_blames_this_hosts_routing_only_if_no_target_has_a_route(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
         foundNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -195,7 +195,7 @@ class CheckResultsTest {
         found(1, Status.HEALTHY, "");
         assertThat(weights()).containsExactly(50, 50);
 
-        reported(1, false, 1); // the peer resends its old report
+        reported(1, false, 1); // the peer repeats its outdated report that target 1 is unhealthy
         assertThat(weights()).containsExactly(50, 50);
         assertThat(rig.engine.state().checks().isUndisputed(target(1))).isFalse();
     }
@@ -264,7 +264,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_restarted_node_does_not_send_its_restored_drains_to_peers_as_new_drains() {
+    void restoring_a_drain_at_startup_does_not_announce_a_new_drain_to_peers() {
         Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 
@@ -277,7 +277,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_target_health_survives_a_race_with_the_first_configuration() {
+    void restored_health_is_not_lost_if_the_first_configuration_arrives_at_the_same_time() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -59,10 +59,7 @@ class ClusterUpdateTest {
         assertThat(weight()).isPositive();
     }
 
-    /**
-     * An operator has reported the target as unhealthy. Only a newer cluster-wide health report can replace that
-     * report.
-     */
+    /** The target stays out of service until a newer cluster-wide report says that it is healthy. */
     @Test
     void a_passing_local_check_does_not_override_an_unhealthy_report_from_an_operator() {
         rig.tell(update(
@@ -106,7 +103,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_timed_out_drain_that_a_peer_restarts_counts_the_connections_of_this_node() {
+    void a_node_counts_its_connections_again_when_a_peer_restarts_a_timed_out_drain() {
         rig.flows.put(1, 7L);
         rig.flows.put(2, 7L);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -161,7 +158,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_state_sharing_discards_target_state_from_peers_but_keeps_local_state() {
+    void disabling_state_sharing_discards_only_the_state_received_from_peers() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "timeout", at(1, PEER))),
@@ -182,9 +179,11 @@ class ClusterUpdateTest {
         assertThat(rig.engine.snapshot().conditions().isDrained(TARGET)).isTrue();
     }
 
-    /** The engine must keep the peers' health reports, and must accept drains that arrive later. */
+    /**
+     * The engine discards the drains only once, so a later drain still takes effect. Health reports are not affected.
+     */
     @Test
-    void disabling_drain_sharing_discards_the_drains_received_from_peers_so_far() {
+    void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {
         rig.engine.report(drain(at(1, PEER), Optional.empty()));
         rig.engine.report(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(health(false, "timeout", at(1, PEER)));

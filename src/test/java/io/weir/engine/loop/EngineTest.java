@@ -209,7 +209,7 @@ class EngineTest {
     }
 
     @Test
-    void removing_a_proxy_detaches_its_bpf_program_even_if_the_attach_call_reported_an_error() {
+    void removing_a_proxy_cleans_up_after_a_partly_failed_attach() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;
@@ -247,7 +247,7 @@ class EngineTest {
     }
 
     @Test
-    void the_engine_applies_all_queued_dns_results_but_only_the_latest_interface_update() {
+    void the_engine_applies_every_queued_dns_result_and_uses_the_latest_interface_state() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.report(names("a.example", "192.0.2.1"));
         rig.engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

@@ -143,7 +143,7 @@ class IncrementalPlanTest {
         };
     }
 
-    /** Returns one hash for each lookup table of a target group. The hash covers the target endpoints in that table. */
+    /** Hashes the contents of a target group's IPv4 and IPv6 lookup tables, and returns one hash per table. */
     private static List<String> tables(Image image, int group) {
         List<String> tables = new ArrayList<>();
         for (IpAddress.Family family : IpAddress.Family.values()) {

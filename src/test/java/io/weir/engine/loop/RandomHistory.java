@@ -44,8 +44,8 @@ final class RandomHistory {
     private int nextIndex = 2;
     private final Map<String, Integer> indices = new HashMap<>();
     /**
-     * The targets that each listener and route may select. A target that was removed from the configuration stays
-     * allowed until all writes of that change have reached the data path.
+     * The valid targets of each listener and route. A removed target remains valid until the BPF maps are fully
+     * updated.
      */
     private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
@@ -99,10 +99,7 @@ final class RandomHistory {
         rig.dataplane.unreadable = kind == 3 && failures.nextInt(3) == 0;
     }
 
-    /**
-     * Adds or replaces a proxy. To replace one, it submits an {@code Apply} event. To add one, it chooses at random
-     * between {@code Apply} and {@code AddProxy}.
-     */
+    /** Adds or replaces a proxy. A new proxy is added with either {@code Apply} or {@code AddProxy}, at random. */
     private void put(Proxy proxy, Random random) {
         Proxy before = wanted.put(proxy.name(), proxy);
         allowAll();
@@ -305,10 +302,8 @@ final class RandomHistory {
     }
 
     /**
-     * Returns the listener's key with the protocol set to TCP, so that TCP and UDP listeners compare as equal.
-     *
-     * <p>While a proxy changes from TCP to UDP, its old TCP listener may briefly use the new routes. The test must not
-     * treat this as an error.
+     * Normalizes a listener's key, so that the test does not distinguish TCP from UDP. When a proxy switches from TCP
+     * to UDP, its old TCP listener may briefly use the new routes. That is not an error.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -221,7 +221,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_reload_discards_drains_and_health_overrides_only_for_removed_targets() {
+    void drains_and_health_overrides_survive_a_reload_unless_it_removes_their_target() {
         drain();
         rig.dataplane.emptyGroups = true;
         rig.submit(new Event.ForceHealth("dns", Endpoint.parse("10.0.0.3:53"), Optional.of(false)));

@@ -84,7 +84,7 @@ class ReplicaTargetIndicesTest {
     }
 
     @Test
-    void the_port_of_a_removed_listener_stays_installed_until_the_last_replicated_flow_ends() {
+    void the_data_path_keeps_a_removed_listeners_port_while_replicated_flows_need_it() {
         storeReplica();
         rig.submit(new Event.RemoveProxy("web")).join();
         rig.pass(AFTER_REUSE_DELAY_MS);

@@ -46,7 +46,7 @@ class SessionPersistenceTest {
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
-    /** The source route of the proxy "ssh" has the same backend hosts as the proxy "http". Only the ports differ. */
+    /** Both proxies use the same three hosts: "http" as its default targets, and "ssh" in a source route. */
     @Test
     void session_persistence_picks_the_same_host_with_or_without_a_source_route() {
         rig.apply(

@@ -39,7 +39,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void the_maximum_size_of_a_new_lookup_table_shrinks_as_free_space_runs_out() {
+    void new_maglev_tables_must_be_smaller_when_less_space_is_free() {
         space.take(new Slice(0, SliceSpace.CAPACITY / 2));
 
         assertThat(space.allows(4099)).isFalse();

@@ -178,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void closing_a_network_change_listener_is_safe_after_its_file_descriptors_were_released() throws Exception {
+    void a_network_change_listener_allows_close_after_release() throws Exception {
         NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();

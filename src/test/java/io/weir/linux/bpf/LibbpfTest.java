@@ -179,7 +179,7 @@ class LibbpfTest {
     }
 
     @Test
-    void bpf_prog_test_run_returns_the_action_of_the_program_and_the_output_packet() {
+    void a_bpf_test_run_returns_the_verdict_and_the_output_packet() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram marked = object.program("marked").loaded();

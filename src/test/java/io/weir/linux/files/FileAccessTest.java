@@ -63,7 +63,7 @@ final class FileAccessTest {
     }
 
     @Test
-    void the_permission_check_of_a_symlink_covers_its_parent_directory_and_the_linked_file() throws IOException {
+    void for_a_symlink_the_permissions_of_both_its_directory_and_its_target_are_checked() throws IOException {
         mode(folder, "rwxr-xr-x");
         mode(file, "rw-r--r--");
         Path open = Files.createDirectory(directory.resolve("open"));

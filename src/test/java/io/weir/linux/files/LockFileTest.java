@@ -89,7 +89,7 @@ class LockFileTest {
     }
 
     @Test
-    void old_and_new_weir_versions_cannot_lock_the_same_byte_at_once() throws IOException {
+    void file_locks_are_mutually_exclusive_between_old_and_new_weir_versions() throws IOException {
         // Simulate an old Weir version: start a process that takes a write lock on the legacy lock file.
         assertThat(other("0", former, "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();

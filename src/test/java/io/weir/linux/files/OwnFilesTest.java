@@ -79,7 +79,7 @@ class OwnFilesTest {
 
     @Test
     void a_symlink_is_refused_if_an_untrusted_user_owns_it() throws IOException {
-        // At first, root owns the symlink, so opening it must succeed.
+        // A symlink that root owns is accepted.
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
         OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);

@@ -45,7 +45,7 @@ class RoutingTableTest {
     }
 
     @Test
-    void a_route_lookup_returns_no_interface_for_unrouted_unreachable_or_local_addresses() throws Exception {
+    void a_route_lookup_finds_no_interface_for_a_local_or_unreachable_address() throws Exception {
         assertThat(to("10.0.0.1")).isEmpty();
         assertThat(to("203.0.113.9")).isEmpty();
         assertThat(to("192.0.2.1")).isEmpty();

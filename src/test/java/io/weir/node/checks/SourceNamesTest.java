@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the DNS cache file with source routes that identify their clients by host name. */
+/** A source route can match clients by host name. Tests that Weir caches the addresses of such names on disk. */
 class SourceNamesTest {
 
     private static final Desired DESIRED = ConfigFile.parse("""

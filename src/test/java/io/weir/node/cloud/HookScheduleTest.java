@@ -43,8 +43,8 @@ class HookScheduleTest {
     }
 
     /**
-     * The "take" call moves the addresses. The later "status" calls verify, at growing intervals, that this node still
-     * has them.
+     * Each string is a call of the address hook and its time in seconds. "take" moves the addresses to this node, and
+     * "status" checks whether this node has them.
      */
     @Test
     void a_new_master_immediately_moves_the_cloud_addresses_to_itself() {
@@ -61,7 +61,7 @@ class HookScheduleTest {
     }
 
     @Test
-    void a_master_quickly_retakes_addresses_that_it_loses_just_after_a_failover() {
+    void a_new_master_quickly_takes_its_addresses_back_if_they_are_moved_away() {
         runUntil(1);
         isHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
@@ -91,7 +91,6 @@ class HookScheduleTest {
         assertThat(schedule.failure()).isEmpty();
     }
 
-    /** The node must report the timeout immediately, without waiting for its next attempt to move the addresses. */
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
         schedule.unanswered("it did not end in time", 0);

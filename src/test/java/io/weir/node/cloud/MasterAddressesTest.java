@@ -60,7 +60,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_node_with_mixed_vrrp_roles_claims_only_the_VIPs_on_its_own_interfaces() {
+    void a_node_that_is_both_vrrp_master_and_backup_claims_only_locally_assigned_VIPs() {
         isVrrpRunning = true;
         roles = Map.of("one", new Master(1), "other", new Backup(1));
         assertThat(select(FIFO)).containsExactly(HELD);
@@ -74,7 +74,7 @@ class MasterAddressesTest {
     }
 
     @Test
-    void a_master_claims_no_addresses_after_keepalived_is_killed() {
+    void a_vrrp_master_stops_claiming_addresses_when_keepalived_is_killed() {
         isVrrpRunning = true;
         roles = Map.of("clients", new Master(STARTED + 1));
         assertThat(select(FIFO)).isEqualTo(ALL);

@@ -102,7 +102,7 @@ class DiscoveryTest extends DiscoveryFixture {
     }
 
     @Test
-    void a_restart_without_dns_uses_the_cached_targets_unless_the_cache_file_is_truncated() throws IOException {
+    void an_intact_cache_file_supplies_the_targets_if_dns_is_down_at_startup() throws IOException {
         dns.serve("1 5 80 a. 10.0.0.1, 2 6 81 b. 2001:db8::1");
         Map<String, Listing> before;
         try (Discovery discovery = discovery()) {
@@ -144,7 +144,7 @@ class DiscoveryTest extends DiscoveryFixture {
         }
     }
 
-    /** Also checks that the hung file system is reported as a problem, and does not delay shutdown. */
+    /** A hung file system must be reported as a problem. It must not delay SRV lookups or shutdown. */
     @Test
     void a_hung_file_system_does_not_delay_srv_lookups() throws IOException {
         replace("10.0.0.9:80\n");

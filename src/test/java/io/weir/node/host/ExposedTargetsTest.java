@@ -52,12 +52,12 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void targets_are_not_reported_as_exposed_if_the_firewall_may_block_direct_access() throws IOException {
+    void targets_are_not_reported_as_exposed_if_the_firewall_drops_forwarded_packets() throws IOException {
         assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
     }
 
     @Test
-    void targets_are_not_reported_as_exposed_if_this_host_does_not_forward_to_them() throws IOException {
+    void there_is_no_warning_about_exposed_targets_if_clients_cannot_reach_them_through_this_host() throws IOException {
         assertThat(warning(OPEN, "eth0", "eth0", "10.0.0.1"))
                 .as("on the clients' own link")
                 .isEmpty();

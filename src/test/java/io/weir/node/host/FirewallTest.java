@@ -69,8 +69,8 @@ class FirewallTest {
                 "accept |        | ip saddr 10.0.0.1 drop",
                 "accept | drops  | goto closed"
             })
-    void an_input_packet_is_reported_as_dropped_only_if_a_drop_is_certain(String policy, String result, String rule)
-            throws Exception {
+    void the_firewall_check_reports_an_input_chain_only_if_it_is_certain_to_drop_the_packet(
+            String policy, String result, String rule) throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
         NAMESPACES.in(
                 "lb",
@@ -107,7 +107,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void forwarding_is_reported_as_allowed_only_if_the_firewall_is_certain_to_accept_it(
+    void the_firewall_check_passes_only_if_the_rules_are_certain_to_allow_forwarding(
             String policy, String result, String rule) throws Exception {
         NAMESPACES.in(
                 "lb",

@@ -36,7 +36,7 @@ class HeldVipsTest {
         listener addresses unknown                       | MASTER | false | -                     | false | those of clients
         wildcard listener on a backup                    | BACKUP | true  | any                   | true  | -
         """)
-    void the_vips_that_a_host_holds_depend_on_its_addresses_its_vrrp_role_and_its_listeners(
+    void a_host_detects_which_vips_it_holds(
             String why, String role, boolean runs, String listeners, boolean isAssigned, String held) {
         Map<String, VipRole> roles = Told.of(String.valueOf(role))
                 .map(told -> Map.of("clients", VipRole.first(told, 1)))

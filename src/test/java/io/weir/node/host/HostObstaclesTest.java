@@ -59,7 +59,7 @@ class HostObstaclesTest {
     }
 
     @Test
-    void full_nat_replies_that_bypass_the_data_path_are_reported_even_without_a_firewall() throws Exception {
+    void full_nat_reports_a_problem_if_weir_is_not_attached_to_the_reply_interface() throws Exception {
         assertThat(obstacles(":full-nat"))
                 .anyMatch(text -> text.startsWith("the targets of web reply to its source addresses on eth1"));
     }

@@ -116,7 +116,7 @@ class HostWatchTest {
     }
 
     @Test
-    void reading_the_interfaces_is_retried_without_waiting_for_a_network_change() throws Exception {
+    void a_failed_read_of_the_network_interfaces_is_retried_automatically() throws Exception {
         try (HostWatch _ = watch()) {
             view.failures.set(2);
             namespaces.in("lb", "ip link set front mtu 1400");

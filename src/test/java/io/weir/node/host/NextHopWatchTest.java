@@ -43,7 +43,7 @@ class NextHopWatchTest {
         namespaces.close();
     }
 
-    /** Also checks that closing the {@link NextHopWatch} leaves the kernel's neighbour entries in place. */
+    /** Also checks that the kernel keeps the neighbour entries after the {@link NextHopWatch} is closed. */
     @Test
     void the_kernel_is_asked_to_resolve_the_mac_addresses_of_next_hops_before_traffic_arrives() throws Exception {
         try (NextHopWatch watch = watch()) {

@@ -97,7 +97,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void each_change_is_logged_once_while_the_file_cannot_be_written() throws IOException {
+    void a_readiness_change_is_logged_only_once_even_if_the_ready_file_is_unwritable() throws IOException {
         Path blocker = Files.createDirectories(RuntimeFile.READY.path(pins));
         Logger logger = (Logger) LoggerFactory.getLogger(ReadyFile.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();

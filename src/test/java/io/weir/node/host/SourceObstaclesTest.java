@@ -128,7 +128,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void weir_warns_if_the_IPv4_nat_source_of_an_IPv6_VIP_cannot_fail_over() {
+    void weir_warns_if_a_cross_family_proxy_uses_a_source_address_that_cannot_fail_over() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -216,8 +216,9 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_unassigned_IPv6_source_address_causes_a_warning_if_the_target_is_local() {
-        // The VIP is IPv4 and the target is IPv6, so Weir must translate the source even for a target on this host.
+    void weir_warns_if_a_local_target_needs_an_IPv6_source_address_that_the_host_lacks() {
+        // A target on this host normally needs no source NAT. This one does, because it uses IPv6 and the VIP uses
+        // IPv4.
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 

@@ -69,7 +69,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_status_refresh_is_sent_to_systemd_at_once_without_a_watchdog_ping() {
+    void refresh_immediately_sends_only_the_changed_status_to_systemd() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         try (SystemdNotifier notifier = new SystemdNotifier(sent::add, sent::add, status::get, () -> false)) {
@@ -81,7 +81,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_status_update_is_deferred_to_the_next_message_if_the_systemd_socket_is_full() {
+    void if_the_systemd_socket_is_full_the_new_status_is_sent_with_the_next_message() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         Consumer<String> full = _ -> {

@@ -131,8 +131,8 @@ class ConnectionPagesTest {
     }
 
     /**
-     * Returns a random endpoint whose address and port are built from the values -1, 0 and 1. The value -1 exposes code
-     * that wrongly sorts them as signed numbers.
+     * Returns a random endpoint. Its address and port are built from -1, 0 and 1. The value -1 (all bits set) must sort
+     * last, so the test fails if the code uses a signed comparison.
      */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
@@ -158,7 +158,7 @@ class ConnectionPagesTest {
 
     @Test
     void the_connection_list_omits_flows_that_have_timed_out() {
-        // Mark 96 of 100 flows as timed out, so that some batches of 8 flows contain no live flow.
+        // Only every 25th flow is alive. Flows are read in batches of 8, so some batches have only timed-out flows.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
                 (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));

@@ -97,7 +97,8 @@ class OperationsTest {
 
     @Test
     void a_reload_that_runs_out_of_table_space_waits_until_old_tables_are_freed() {
-        // Weir frees old tables only after a delay. The test advances its fake clock once the reload starts to wait.
+        // Weir frees old Maglev tables after a delay. The clock is frozen, so the reload blocks until another thread
+        // advances the clock.
         Thread caller = Thread.currentThread();
         AtomicLong now = new AtomicLong();
         try (Engine frozen = new Engine(

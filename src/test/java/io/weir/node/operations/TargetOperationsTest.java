@@ -62,7 +62,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_completes_when_the_last_connection_ends_but_the_weight_stays_zero() throws Exception {
+    void a_target_keeps_weight_zero_after_its_drain_completes() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
                 Subscription<WeightsNotice> shares = loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();
@@ -94,7 +94,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void draining_a_target_in_all_proxies_reports_a_timeout_for_each_proxy() throws Exception {
+    void a_drain_that_times_out_is_reported_once_for_each_proxy_of_the_target() throws Exception {
         List<DrainReport> ended = loadBalancer
                 .drains()
                 .start(Optional.empty(), FIRST, Optional.of(Duration.ofMillis(1)))

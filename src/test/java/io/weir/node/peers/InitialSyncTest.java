@@ -78,7 +78,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void the_initial_sync_gives_peers_90_seconds_to_take_over_the_connections_of_an_absent_node() {
+    void the_initial_sync_waits_up_to_90_seconds_for_orphaned_connections() {
         InitialSync sync = new InitialSync(false, () -> now, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.behind()).isPresent();
         sync.awaitOrphans();

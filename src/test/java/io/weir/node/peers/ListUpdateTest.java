@@ -25,10 +25,10 @@ class ListUpdateTest {
     Path directory;
 
     /**
-     * Simulates a reload on node "lb-1", while an earlier version of the access list is active.
+     * Makes node "lb-1" reload an access list file. The cluster already has a stored copy of the list.
      *
-     * @param node the node that loaded the active version
-     * @param time when the active version was loaded
+     * @param node the node that stored the copy
+     * @param time when the copy was stored
      */
     private ListUpdate reload(Path file, String node, long time) {
         Prefixes active = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);

@@ -70,7 +70,7 @@ class ListingComparisonTest {
     }
 
     @Test
-    void two_target_lists_that_never_match_raise_an_alarm_after_20_seconds() {
+    void an_alarm_is_raised_if_the_target_lists_of_two_nodes_differ_for_20_seconds() {
         assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
     }
 }

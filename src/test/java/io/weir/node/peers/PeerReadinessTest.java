@@ -37,7 +37,7 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
-    /** Peers that are out of service must be ignored. */
+    /** A peer that is out of service is not reported, even if it lacks connections. */
     @Test
     void a_node_detects_which_peer_is_missing_replicated_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));

@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_configuration_revision_stores_access_lists_without_a_node_name_or_timestamp() throws IOException {
+    void access_lists_in_the_first_revision_have_no_node_name_or_timestamp() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -123,8 +123,8 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The test empties an access list file, reloads, and rolls back. The old entries must return, although the original
-     * revision stored only the file's path.
+     * The old revision contains only the path of the access list file, not its entries. The test empties that file and
+     * reloads. A rollback must still bring the entries back.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -174,7 +174,7 @@ class StoredRevisionsTest {
         }
     }
 
-    /** Also checks a restart without a reboot. That restart succeeds, and keeps the running configuration revision. */
+    /** By contrast, a restart of only the Weir process succeeds, and keeps the running configuration revision. */
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
@@ -189,9 +189,9 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_detects_lost_revisions_even_if_the_marker_file_is_empty() throws IOException {
+    void startup_fails_if_the_stored_revisions_are_gone_but_an_empty_marker_file_remains() throws IOException {
         Revision running = runWithList();
-        // Empty the marker file "running". Its mere existence tells the node that revisions were stored earlier.
+        // The marker file "running" shows that the node has stored revisions before. An empty file must count too.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 
@@ -220,7 +220,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_rollback_at_startup_tolerates_host_names_that_do_not_resolve() throws IOException {
+    void an_unresolvable_host_name_does_not_prevent_a_rollback_at_startup() throws IOException {
         Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
         assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);

@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void the_warning_about_traffic_on_a_vrrp_backup_ends_ten_seconds_after_the_last_packet() {
+    void a_vrrp_backup_clears_its_traffic_warning_after_ten_idle_seconds() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();
@@ -88,9 +88,9 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_an_off_link_VIP_causes_no_warning_if_the_node_is_master_of_one_vrrp_instance() {
-        // The node is master of one VRRP instance, so a router may send it traffic for the off-link VIP on purpose.
-        // Expect a warning only for the on-link VIP.
+    void a_vrrp_master_does_not_warn_about_traffic_to_an_off_link_VIP() {
+        // The off-link VIP may be routed through instance "a", of which this node is the master. So only traffic to the
+        // on-link VIP causes a warning.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

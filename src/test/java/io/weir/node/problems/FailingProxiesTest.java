@@ -114,7 +114,7 @@ class FailingProxiesTest {
     }
 
     @Test
-    void on_a_port_range_unanswered_connections_raise_an_alert_but_refusals_do_not() {
+    void a_proxy_with_a_port_range_alerts_on_timeouts_but_not_on_refused_connections() {
         port = "\"10000-10100\"";
         at(0);
         fail(100, Failure.REFUSED, 1);
@@ -164,7 +164,7 @@ class FailingProxiesTest {
         assertThat(at(4)).isEmpty();
     }
 
-    /** keepalived reports no VRRP state here. The node notices the failover only because the host loses the VIP. */
+    /** This test sends no VRRP state change, so the node must detect the failover from the missing VIP alone. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void the_connection_failure_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
@@ -178,7 +178,7 @@ class FailingProxiesTest {
         // Failures just after the failover are ignored, because clients need a moment to learn that the VIP has moved.
         fail(3, Failure.UNANSWERED, 4);
         assertThat(at(35)).isEmpty();
-        fail(3, Failure.REFUSED, 36); // later failures count, because the VIP may still be routed to this host
+        fail(3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
         assertThat(at(37)).hasSize(1);
     }
 
@@ -191,7 +191,7 @@ class FailingProxiesTest {
         assertThat(at(2)).hasSize(1);
     }
 
-    /** Also checks that the alert stays cleared when the node leaves standby mode. */
+    /** The alert must not come back when the node leaves standby mode. */
     @Test
     void entering_standby_mode_clears_the_connection_failure_alert() {
         at(0);
@@ -213,8 +213,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * With 16,000 targets, Weir reads the counters only every 8 seconds. In this test, three failed connections raise
-     * an alert. A connection then succeeds, but the alert stays until second 8.
+     * With 16,000 targets, Weir reads the counters only every 8 seconds. So it takes 8 seconds to notice the successful
+     * connection and clear the alert.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

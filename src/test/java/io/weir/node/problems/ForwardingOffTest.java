@@ -24,7 +24,7 @@ class ForwardingOffTest {
             10.0.0.1,                   ipv4/conf/eth2,    false, false,   false
             127.0.0.1 192.0.2.251,      ipv4/conf/eth0,    false, false,   false
             """)
-    void with_ip_forwarding_off_a_node_releases_its_VIPs_only_if_it_can_serve_no_traffic(
+    void disabled_ip_forwarding_causes_a_failover_only_if_it_blocks_all_traffic(
             String targets, String off, boolean named, boolean unready, boolean givesUp) {
         Forwarding forwarding = new Forwarding(
                 name -> name.equals(off + "/forwarding") ? "0" : "1",

@@ -65,7 +65,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_VIP_that_was_never_assigned_is_reported_as_missing_but_does_not_affect_readiness() {
+    void a_node_that_never_had_its_VIP_reports_it_as_missing_but_stays_ready() {
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
@@ -92,13 +92,13 @@ class MissingVipsTest {
 
     /** The node is master of one VRRP instance and backup of another, so it is not expected to hold every VIP. */
     @Test
-    void a_node_with_mixed_vrrp_roles_reports_a_missing_VIP_only_if_it_held_that_VIP_before() {
+    void a_node_that_is_both_vrrp_master_and_backup_reports_only_the_VIPs_that_it_has_lost() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
-    /** The VIP counts as lost only if the node's VRRP role has not changed during the restart. */
+    /** A lost VIP makes the node unready, unless the node's VRRP role also changed during the restart. */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
@@ -128,7 +128,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void without_a_vrrp_role_a_VIP_is_reported_as_missing_if_no_host_has_it() {
+    void a_node_without_a_vrrp_role_reports_a_VIP_that_no_host_holds() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);

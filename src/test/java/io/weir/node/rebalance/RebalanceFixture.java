@@ -73,7 +73,10 @@ abstract class RebalanceFixture {
         rig.operations.replace(ConfigFile.parse(config(keys), "web.edn"));
     }
 
-    /** Opens {@code counts[i]} connections to target i + 1. Their idle times are 0 s, 1 s, 2 s and so on. */
+    /**
+     * Opens connections: {@code open(3, 5)} opens three to target 1 and five to target 2. Each target's connections get
+     * idle times of 0 s, 1 s, 2 s and so on.
+     */
     void open(int... counts) {
         for (int i = 0; i < counts.length; i++) {
             for (int idle = 0; idle < counts[i]; idle++) {

@@ -155,8 +155,9 @@ class StateStoreTest {
     }
 
     /**
-     * Returns a configuration with ten targets, by default on the ports 1 to 10. The first targets get the ports in
-     * {@code first} instead. For example, {@code ten(settings, 80)} uses the ports 80, 2, 3, ..., 10.
+     * Returns a configuration with ten targets on the ports 1 to 10.
+     *
+     * @param first replacements for the first ports; for example, 80 gives the ports 80, 2, 3, ..., 10
      */
     private static Desired ten(Settings settings, int... first) {
         return desired(
@@ -238,8 +239,10 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // A process with a different configuration file counts as a different instance. There are two exceptions: the
-        // host has rebooted, or the process has taken over the pinned BPF maps.
+        // The new process restores the drain in any of these cases:
+        // - It uses the same configuration file as the old process.
+        // - It has taken over the old process's pinned BPF maps.
+        // - The host has rebooted.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

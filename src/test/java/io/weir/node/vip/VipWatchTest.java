@@ -96,7 +96,7 @@ class VipWatchTest {
         }
     }
 
-    /** When keepalived stops, it deletes the notify FIFO if it created the FIFO itself. */
+    /** Simulates a restart of keepalived, which deletes its own notify FIFO when it stops. */
     @Test
     void a_recreated_FIFO_is_reopened() throws Exception {
         Files.createDirectories(fifo.getParent());
@@ -115,7 +115,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_restart_restores_the_saved_vrrp_roles_and_then_applies_unread_keepalived_messages() throws Exception {
+    void vrrp_roles_survive_a_restart_and_include_changes_made_while_weir_was_down() throws Exception {
         try (FileChannel keepalived = keepalived()) {
             try (VipWatch watch = watch()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");

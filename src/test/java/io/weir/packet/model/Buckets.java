@@ -17,8 +17,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. If the limit counts attempts, this method takes the tokens. If it
-     * counts completed handshakes, {@link #completes} takes them later.
+     * Whether the rate limit allows a new flow. Charges the token bucket only if the limit counts connection attempts.
+     * For a limit on completed handshakes, see {@link #completes}.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
@@ -27,7 +27,7 @@ final class Buckets<T> {
         return !isTcp || left(of, limit.get(), now) >= Setup.HZ;
     }
 
-    /** Charges the bucket for a completed handshake, if the rate limit counts handshakes rather than attempts. */
+    /** Takes a token when a handshake completes. Does nothing if the rate limit counts connection attempts instead. */
     boolean completes(T of, Optional<Rate> limit, long now) {
         return take(of, limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES), now);
     }

@@ -88,11 +88,13 @@ final class Choice {
         return new Result(isOfOther ? Reason.NO_TARGET_OF_FAMILY : Reason.NO_TARGET, 0);
     }
 
-    /** The situations in which the model checks whether a flow's previous target may still be used. */
+    /**
+     * The kind of packet that arrives for an existing flow. Each kind has its own rule for keeping the flow's target.
+     */
     enum How {
         /** A SYN arrives for a flow that has not timed out. Keep the target if it accepts new connections. */
         NEW,
-        /** A SYN matches a flow that has timed out. The target is kept only if the hash selects it again. */
+        /** A SYN arrives after the flow has timed out. Keep the target only if a new flow would hash to it too. */
         AFRESH,
         /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS

@@ -67,7 +67,8 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // A checksum pads odd-length data with a zero byte. Complement that byte too (RFC 1624), which gives 0xff.
+        // RFC 1624 adds the complement of the old data. Data of odd length ends in a zero pad byte, whose complement is
+        // 0xff.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

@@ -85,9 +85,9 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never 1000. A target's RST counts as a failure only in a flow's
-     * first second. At exactly 1000 ms, the kernel and the model could disagree, because only the kernel's clock
-     * advances.
+     * Returns a random flow age in milliseconds. Avoids 1000 ms, the age at which a target's RST stops counting as a
+     * failure. The kernel's clock keeps running while the model's clock stands still, so they could disagree at that
+     * boundary.
      */
     private int age() {
         int seconds = random.nextInt(20);

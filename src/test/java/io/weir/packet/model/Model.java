@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
-     * both this flow and another replicated flow.
+     * Applies a flow update from a peer. Returns false, and changes nothing, if a replicated flow for another VIP
+     * already has the same client address, client port and target. Replies would match both flows.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -194,9 +194,7 @@ final class Model {
         return true;
     }
 
-    /**
-     * Applies a SYN, FIN or RST to its flow. Returns false if the flow has ended and the packet belongs to a new one.
-     */
+    /** Updates a flow for a SYN, FIN or RST. Returns false if the packet is a SYN that needs a new flow. */
     private boolean change(Hook hook, Side side, Reading packet, Found known) {
         Flow flow = known.flow();
         boolean ends = (packet.tcpFlags & (FIN | RST)) != 0;
@@ -235,10 +233,8 @@ final class Model {
     }
 
     /**
-     * Handles a SYN that matches an existing flow. If that flow is still open, it is kept until the new handshake
-     * completes.
-     *
-     * @return true if the SYN goes to the existing flow's target; false if the caller must choose a target
+     * Decides whether a SYN that matches an existing flow goes to that flow's target. If not, the caller must choose a
+     * target. The SYN alone never ends an open flow; only a completed handshake does.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

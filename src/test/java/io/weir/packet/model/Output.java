@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * The reverse path check: a reply must arrive on the interface that leads to its sender. VLAN-tagged replies are
-     * exempt if the sender is behind a stacked device, such as a VLAN interface.
+     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its sender. If that
+     * interface is a VLAN or a similar stacked device, any incoming reply with a VLAN tag passes.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -35,13 +35,11 @@ final class Output {
     }
 
     /**
-     * Whether this node passes a reply on unchanged, because a peer will translate it. All of these must hold:
-     * <ul>
-     * <li>The reply comes from a server on this host.
-     * <li>A peer owns the flow, and this node has only a replica.
-     * <li>The route to the reply's destination has a gateway, which is assumed to be that peer.
-     * </ul>
-     * The real data path also checks whether this host has the VIP. In these tests, the host never has it.
+     * Whether this node leaves the translation of a reply to the peer that owns the flow. This happens if a server on
+     * this host sends its reply through a gateway. The gateway is assumed to be that peer.
+     *
+     * <p>The real data path also checks whether this host has the VIP. The model omits that check, because the test
+     * host never has the VIP.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -83,8 +81,8 @@ final class Output {
     /**
      * Returns the reason code for a packet to a link-local address.
      *
-     * <p>The packet is dropped if it has a VLAN tag, has IP options or exceeds the MTU. Such packets need the kernel's
-     * stack, which would choose the wrong interface or find no route for a link-local address.
+     * <p>Weir normally passes a packet to the kernel if it has a VLAN tag, has IP options or exceeds the MTU. For a
+     * link-local address, the kernel would choose the wrong interface or find no route. So Weir drops the packet.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
@@ -102,8 +100,8 @@ final class Output {
     }
 
     /**
-     * Whether the TC egress program will translate the packet after the kernel's stack has routed it. Returns false if
-     * the data path is not attached to the outgoing interface, or if the stack first puts the packet into a tunnel.
+     * Whether the TC egress program can still translate a packet that is passed to the kernel for routing. It cannot if
+     * the route leads into a tunnel, or to an interface to which Weir is not attached.
      */
     private static boolean isTranslatedLater(Way way) {
         return switch (way.obstacle()) {

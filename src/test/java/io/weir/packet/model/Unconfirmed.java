@@ -67,9 +67,9 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // The target sent data instead of a SYN-ACK or RST, so this packet belongs to another connection.
+            // A target answers a SYN with a SYN-ACK or an RST. So this data packet must belong to another connection.
             //
-            // The BPF code applies the same rule to empty ACKs. The model omits that case, because no test produces it.
+            // The BPF code treats an empty ACK in the same way, but no test sends one here.
             half.another = true;
             return null;
         }
@@ -209,8 +209,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Handles a retransmission of the client's first packet. Another target is chosen if the current target is
-     * unavailable, or already has a connection from this client port.
+     * Handles a retransmission of the client's first packet. Tries to move the flow to another target in two cases: the
+     * target is unavailable, or it already has a connection from the same client port.
      */
     private Found resume(Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
         boolean isSyn = packet.protocol == TCP;
@@ -279,10 +279,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Tries to mark a flow's handshake as complete. Returns false if the flow table is full.
+     * Marks a flow as established. Returns false if the flow table is full, or if a packet from the target reveals a
+     * collision. Two flows collide if their replies have the same addresses and ports.
      *
-     * <p>Another flow may already match the target's replies. In that case, this method returns false for a packet from
-     * the target, and throws {@link Refusal} for a packet from the client.
+     * @throws Refusal if a packet from the client reveals a collision
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

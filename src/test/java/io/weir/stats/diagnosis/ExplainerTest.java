@@ -125,7 +125,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_shows_whether_a_per_datagram_proxy_distributes_by_weight_or_by_round_robin() {
+    void the_explain_command_shows_how_datagrams_are_distributed() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("target", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly(
@@ -156,7 +156,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void with_BGP_the_failover_prediction_depends_on_the_source_NAT_address(
+    void explain_predicts_whether_full_nat_connections_survive_a_bgp_failover(
             String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
@@ -164,10 +164,7 @@ class ExplainerTest {
                 .contains(text);
     }
 
-    /**
-     * Also checks an exception: failover is not mentioned for UDP flows with {@code :per-datagram}, because those flows
-     * are not replicated.
-     */
+    /** Also checks that failover is not mentioned for {@code :per-datagram} UDP flows, which are not replicated. */
     @Test
     void the_explain_command_mentions_failover_only_for_full_nat_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
@@ -202,7 +199,7 @@ class ExplainerTest {
     }
 
     @Test
-    void explain_mentions_fragmentation_only_for_ipv4_datagrams_that_weir_would_fragment() {
+    void explain_mentions_fragmentation_only_for_ipv4_udp_in_full_nat_or_dsr_mode() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("size", UDP)).singleElement().asString().endsWith("is fragmented");
         assertThat(new Node(":mode :dsr :encapsulation :ipip", "").explain("size", UDP))
