@@ -174,7 +174,7 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed health checks that override a peer's unverified "healthy" report. */
+    /** Returns this node's failed health checks that override a peer's provisional "healthy" report. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -162,7 +162,7 @@ final class Acceptor implements AutoCloseable {
         return connections.values().stream().map(AcceptedConnection::session);
     }
 
-    /** Closes all sockets. Also joins the accept thread, because the port may stay in use until that thread ends. */
+    /** Closes the listener and its sessions. Joins the accept thread, as the port may stay in use until it ends. */
     @Override
     public void close() {
         Dialer.closeQuietly(server);

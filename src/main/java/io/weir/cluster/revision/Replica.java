@@ -127,7 +127,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries older ones, but never goes back past the running one. */
+    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running one. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;

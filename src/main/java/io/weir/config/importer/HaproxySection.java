@@ -246,8 +246,8 @@ final class HaproxySection {
     }
 
     /**
-     * Returns a backend's idle timeout. In HTTP mode, HAProxy has a timeout for each phase of a request. Weir does not
-     * parse HTTP, so it uses the longest of them.
+     * Returns a backend's idle timeout. In TCP mode, this is "timeout tunnel", which defaults to the shorter of the
+     * client and server timeouts. In HTTP mode, it is the longest timeout, because Weir cannot see a request's phase.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutMillisOr("client", NEVER);

@@ -73,7 +73,7 @@ record Routing(
             this.rules = rules;
             this.origin = origin;
             this.names = matchKeys.names;
-            // Collect the client prefixes, shortest first. A wildcard listener accepts both IPv4 and IPv6 clients.
+            // Collect the client prefixes, shortest first. Weir's wildcard listeners accept both IPv4 and IPv6.
             Stream.concat(
                             ImportedListener.ALL_CLIENTS.stream(),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))

@@ -189,7 +189,7 @@ final class VrrpText {
                 .flatMap(line -> Directive.tryAddress(line.keyword().replaceFirst("/.*", "")).stream());
     }
 
-    /** Removes the imported virtual servers. Also removes the other IPVS settings, unless they are still needed. */
+    /** Removes the imported virtual servers. Also removes the other IPVS settings, unless a virtual server stays. */
     private void removeIpvs() {
         Set<Directive> imported =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());

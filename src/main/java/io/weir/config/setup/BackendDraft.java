@@ -100,7 +100,7 @@ public record BackendDraft(
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
         if (isV4) { // Loose reverse path filtering (rp_filter = 2) requires an address on the device.
-            // Leave all/rp_filter alone, because the kernel uses the higher of the two values.
+            // Leave all/rp_filter alone, because the kernel uses the higher of that value and the device's.
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

@@ -31,7 +31,7 @@ public enum FlowState {
 
     /**
      * Whether the flow is treated as half-open, which means that it may be evicted. This includes GUEST flows:
-     * connections that completed their handshake while the table was full.
+     * connections that completed their handshake while the table had no room for another established flow.
      */
     public boolean isHalfOpen() {
         return switch (this) {

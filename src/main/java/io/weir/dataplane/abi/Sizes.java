@@ -60,7 +60,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** The flow count at which the table counts as full for UDP and DSR flows, whose clients may be spoofed. */
+    /** The flow count at which new UDP and DSR flows become evictable, because their clients may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

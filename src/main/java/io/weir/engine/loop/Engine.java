@@ -156,7 +156,7 @@ public final class Engine implements AutoCloseable {
     /** Stops the loop and refuses queued commands. The data path keeps forwarding. */
     @Override
     public void close() {
-        synchronized (this) { // prevents a race with start()
+        synchronized (this) { // keeps start() from starting the thread after the join below
             closed = true;
         }
         publisher.wake();
