@@ -124,8 +124,8 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	 * target may listen there.
 	 *
 	 * As a side effect, the listener also captures traffic to any non-local address that is routed to lo. The
-	 * workaround is to list "lo" in :interfaces instead of setting :local-clients, which requires :xdp-mode :auto
-	 * or :tc.
+	 * workaround is to list "lo" in :interfaces instead of setting :local-clients. The workaround requires
+	 * :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -6,7 +6,7 @@
  * - Draining targets still serve clients with session persistence. They keep UDP flows until the drain ends.
  *
  * Searching a Maglev table is slow, so user space also lists each table's targets in the map "members". For the
- * table at offset N, the list starts at index ceil(N / 16). It contains:
+ * table at offset N, the list starts at position ceil(N / 16), counted in 16-bit values. It contains:
  *
  * 1. the number of active targets, and the number of draining targets
  * 2. the active targets, sorted by index

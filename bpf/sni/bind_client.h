@@ -184,7 +184,6 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	/*
 	 * The client seemed to reconnect from the same port (FLOW_REOPENING). But this segment belongs to the old
 	 * connection, because a new connection cannot have sent more than HELLO_ROOM bytes yet. So clear the flag.
-	 *
 	 * Keep the flag if the old connection is closing, because the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)

@@ -4,8 +4,8 @@
  * hello) buffers the client's first bytes.
  *
  * The table resists floods. A client gets an entry only after a SYN cookie has verified its address. A full bucket
- * (struct hello_set) evicts its oldest entry. That entry is usually an attacker's, because most real clients finish
- * within a millisecond.
+ * (struct hello_set) evicts its oldest entry. In a flood, that entry is usually an attacker's, because most real
+ * clients finish within a millisecond.
  *
  * Every access to a bucket needs the bucket's lock. This is a custom lock, because BPF forbids function calls under a
  * bpf_spin_lock.

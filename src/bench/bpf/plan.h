@@ -43,11 +43,9 @@ struct plan {
 	__u32 answer_port_at;
 	__u32 mask; /* the number of flows minus 1; the number of flows must be a power of two */
 	__u32 pick; /* enum pick */
-	__u32 program; /* The last 32 bits of the first flow's client address, in host byte order. */
+	__u32 program; /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
-	/*
-	 * The first client address, in host byte order. For IPv6, this is the 32-bit word that varies between clients.
-	 */
+	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
 	__u32 client;
 	/* The flow number of the last request. The top bit (PLAN_ANSWERS) is set until the reply is generated. */
 	__u32 flow;

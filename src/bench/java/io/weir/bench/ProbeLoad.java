@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. One server on
  * 127.0.0.0/8 answers for all targets.
  *
- * <p>For example, if a target's results are due at 0.2 s, 1.2 s and 2.2 s, then a result at 1.5 s is 300 ms late.
+ * <p>A target's results should be exactly one second apart. Delays are measured relative to its least delayed result.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

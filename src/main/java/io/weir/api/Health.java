@@ -29,7 +29,7 @@ public interface Health {
         return of(proxy).stream().allMatch(TargetHealth::isHealthy);
     }
 
-    /** Returns all targets for which {@link TargetHealth#isHealthy} is false. */
+    /** Returns the targets whose health prevents new connections. See {@link TargetHealth#isHealthy}. */
     default List<TargetHealth> unhealthy() {
         return list().stream().filter(target -> !target.isHealthy()).toList();
     }

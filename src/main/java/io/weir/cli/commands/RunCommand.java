@@ -99,7 +99,7 @@ final class RunCommand extends CliCommand {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            InvocationHandler handle = (_, _, _) -> { // implements SignalHandler.handle()
+            InvocationHandler handle = (_, _, _) -> { // the JVM calls only SignalHandler.handle()
                 action.run();
                 return 0; // the value is ignored, because SignalHandler.handle returns void
             };

@@ -74,7 +74,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Throws if the user named a target without its port. Users may expect that to work, as in "weir drain". */
+    /** Throws if the user omitted an existing target's port. Users may expect that to work, as in "weir drain". */
     private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

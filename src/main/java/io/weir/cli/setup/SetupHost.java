@@ -135,7 +135,7 @@ public final class SetupHost implements Network {
         return etc.resolve(isInEtc ? "bird.conf" : "bird/bird.conf");
     }
 
-    /** Whether this is Debian's /etc/bird. Weir trusts that directory, although the user "bird" owns it. */
+    /** Whether this is a directory named "bird" and owned by the user "bird", as on Debian. Weir trusts that owner. */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)

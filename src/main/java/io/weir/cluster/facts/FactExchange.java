@@ -150,7 +150,7 @@ public final class FactExchange {
     /**
      * Sends an operator's decision to all nodes. The decision overrides the target's stored state and health checks.
      *
-     * @return false if this kind of state is not shared, or if the target is not configured and the store is full
+     * @return false if this kind of state is not shared, or if the store has no room for another unconfigured target
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
