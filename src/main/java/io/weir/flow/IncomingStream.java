@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * Receives one peer's flows and stores them in {@link ReplicatedFlows}. No method blocks, and times are in
- * nanoseconds. Each arrow below is a received frame:
+ * nanoseconds. The initial state is LOST. Each arrow below is a received frame:
  * <pre>
  * any state ── HELLO ──▶ HELLO_RECEIVED ── BEGIN ──▶ SYNCING ── END ──▶ LIVE
  * LIVE      ── BEGIN ──▶ REPAIRING ── END ──▶ LIVE

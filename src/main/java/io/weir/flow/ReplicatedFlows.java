@@ -316,7 +316,7 @@ final class ReplicatedFlows {
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
-            owners.requestFromOthers(owner, flow); // another peer may have a flow with the same key
+            owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
             return false;
         }
         List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());

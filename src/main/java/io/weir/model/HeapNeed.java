@@ -95,7 +95,7 @@ public final class HeapNeed {
         return configBytes(group) + group.targets().size() * proxyTarget(true); // assume that all are health-checked
     }
 
-    /** Returns an error message if the heap is too small for the configuration plus {@code more} extra bytes. */
+    /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
     public static Optional<String> shortage(Desired desired, long more, long limit) {
         long need = of(desired) + more;
         return need <= limit

@@ -103,7 +103,7 @@ final class GroupNumbers {
         return slices;
     }
 
-    /** Frees unused group ids and assigns new ones. Call this last. Returns the map keys of the freed groups. */
+    /** Frees unused ids and assigns new ones, after all claims and releases. Returns the freed groups' map keys. */
     Set<GroupKey> settle() {
         Set<GroupKey> gone = slices(unused).keySet();
         for (GroupKind kind : unused) {

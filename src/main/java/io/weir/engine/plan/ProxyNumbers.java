@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Gives each proxy a numeric id for the BPF maps.
+ * Gives each proxy a numeric id for the BPF maps. A proxy keeps its id as long as its listener is in the maps.
  *
  * <p>A proxy gets a new id when its listener changes. Routes are keyed by this id, so the old and the new listener
  * would otherwise share their routes while both exist.

@@ -235,7 +235,7 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Finds health checks that connect to one of this node's own listeners. Packets from this host to its own VIP bypass
+     * Finds health checks that connect to one of this node's listeners. Packets from this host to its own VIP bypass
      * the data path, so such a check never reaches the listener's targets.
      */
     static final class OwnListeners {

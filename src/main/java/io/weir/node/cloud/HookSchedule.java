@@ -15,7 +15,7 @@ import java.util.Optional;
  * (start)                                status, at once
  * status   success                       status, after a pause
  * status   failure                       take, at once
- * take     any, on the first attempt     status, after 1 s
+ * take     any, on the first attempt     status, after 1 s (a successful status resets the attempt count)
  * take     success after a failed take   status, after 1 s
  * take     all other cases               status, after a pause
  * </pre>

@@ -128,7 +128,7 @@ final class WatchedSource {
 
     /**
      * Starts to read the target list in the background, if a refresh is due or {@code isUrgent} is true. Call {@link
-     * #finishReading} to get the result.
+     * #finishReading} to get the result. This method never blocks.
      */
     void beginReading(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();

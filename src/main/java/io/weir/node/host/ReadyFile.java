@@ -68,8 +68,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file, which would let {@code weir-ready} succeed too early. Call this before attaching.
-     * Weir leaves such a file when it runs without proxies, for example right after the Debian package is installed.
+     * Removes a stale ready file if no data path is attached. Call this before attaching, or {@code weir-ready} could
+     * succeed too early. A run without proxies leaves such a file, as happens when the Debian package is installed.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

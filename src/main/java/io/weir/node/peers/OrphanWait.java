@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Delays startup until the peers have taken over the connections of all dead nodes. Until then, no node replicates
+ * Delays readiness until the peers have taken over the connections of all absent nodes. Until then, no node replicates
  * those connections, so this node would miss them.
  *
  * <p>The peers are polled in the background. Not thread-safe.
@@ -23,7 +23,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query asks the peers if a dead node's flows remain, and if so returns a message. May take seconds */
+    /** @param query asks the peers if an absent node's flows remain, and if so returns a message. May take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

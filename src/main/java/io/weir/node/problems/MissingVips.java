@@ -27,8 +27,8 @@ import java.util.stream.Collectors;
  * VIP, so on-link clients cannot reach it. A routed VIP works without being assigned.
  *
  * <ul>
- * <li>A VRRP master or a standalone host reports each unassigned on-link VIP as "missing". If it had a VIP and
- *     the VIP disappears, it reports the VIP as "lost" and stops being ready.
+ * <li>A VRRP master or a standalone host reports each unassigned on-link VIP as "missing". If a VIP disappears
+ *     while the host has this role, it reports the VIP as "lost" and stops being ready.
  * <li>A host whose VRRP role is unknown reports an on-link VIP only if no other host answers for it.
  * <li>A host in any other role, such as backup, reports nothing, because the VIPs belong on another host.
  * </ul>

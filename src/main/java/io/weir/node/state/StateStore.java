@@ -37,7 +37,7 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** How long an operator's command waits for its change to be saved to the state files. */
+    /** The longest time that an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     /** After saving, pause for 10 times as long as the save took, because saving many targets is slow. */
