@@ -132,7 +132,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void installing_the_package_leaves_an_attached_tc_data_path_alone() throws Exception {
+    void installing_the_package_does_not_interrupt_a_data_path_with_unpinned_tc_filters() throws Exception {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");

@@ -149,7 +149,7 @@ class SetupUndoTest extends SwitchoverFixture {
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
         // setup() passes --etc with a temporary directory. With --etc, the user may be editing the configuration of
-        // another host. So --undo must not delete the state files of this host.
+        // another host. So --undo must not rename the state files of this host.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
  * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
  * targets are available.
  *
- * <p>With {@code :failback false}, traffic does not return to a failed target when it recovers. Targets are then
- * preferred in this order: primaries, backups, recovered primaries, recovered backups.
+ * <p>With {@code :failback false}, a target that a backup has replaced stays idle after it recovers. Targets are
+ * preferred in this order: primaries, backups, replaced primaries, replaced backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 

@@ -129,7 +129,7 @@ public final class Weights {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
-        // All Weir versions must compute the same weights. Keep this class, because a plain sum rounds differently.
+        // Do not use a plain sum: it rounds differently, and all Weir versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);

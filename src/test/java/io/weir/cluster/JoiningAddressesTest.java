@@ -33,7 +33,7 @@ class JoiningAddressesTest {
     }
 
     @Test
-    void a_node_waits_for_a_seed_to_join_when_the_seed_becomes_reachable_again() {
+    void the_join_timeout_restarts_when_a_seed_stops_refusing_connections() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
         assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
         assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);

@@ -43,7 +43,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_access_list_embedded_in_the_configuration_is_readable_without_its_file() {
+    void an_embedded_access_list_in_format_1_is_readable_without_its_source_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());

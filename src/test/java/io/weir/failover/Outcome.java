@@ -22,7 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /** Connections that were at most 0.1 s old when the measurement started. */
+        /** Connections established from 0.1 s before the measurement started until the fault. */
         YOUNGEST
     }
 

@@ -18,7 +18,7 @@ class DisabledReplicationTest {
     }
 
     @Test
-    void two_nodes_with_replication_disabled_do_not_answer_each_other() {
+    void a_node_without_replication_answers_every_frame_except_a_silence_frame() {
         byte[] silence = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         Link link = new Link(new NodeId("peer"), FlowKind.PLAIN, true, new ArrayList<>());
         DisabledReplication replication = new DisabledReplication();

@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void deduplication_keeps_only_the_last_update_of_each_flow() {
+    void deduplication_keeps_only_the_last_update_of_a_flow_even_if_its_target_changed() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();

@@ -75,7 +75,7 @@ class KnownParametersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}", " { }\n", "null"})
-    void an_empty_json_body_is_treated_as_no_body(String body) {
+    void an_endpoint_that_takes_no_body_accepts_an_empty_json_body(String body) {
         assertThat(rig.post("/api/v1/reload", body).statusCode()).isEqualTo(200);
     }
 

@@ -95,7 +95,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_backup_may_be_larger_than_the_size_limit_for_configuration_files() throws IOException {
+    void a_backup_with_embedded_access_lists_may_exceed_the_size_limit_of_a_configuration_file() throws IOException {
         String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
         Path backup = Files.writeString(directory.resolve("backup.edn"), text);
 

@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_repeated_healthy_result_is_not_gossiped_again() {
+    void a_healthy_result_is_gossiped_only_once_when_checks_are_split_among_nodes() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));

@@ -50,7 +50,7 @@ class FactFrameTest {
 
     /** The parser may throw only MalformedException. A frame that it accepts must survive a write and a second read. */
     @Test
-    void the_parser_handles_randomly_damaged_frames_safely() {
+    void a_randomly_damaged_frame_is_either_refused_or_survives_a_round_trip() {
         Seed.times(20_000, random -> {
             byte[] bytes = written(frame(random)).getFirst();
             for (int i = random.nextInt(4); i >= 0; i--) {

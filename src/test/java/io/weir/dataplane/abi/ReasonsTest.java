@@ -50,7 +50,7 @@ class ReasonsTest {
      * right, the optimizer removes these calls. Any remaining call makes the compilation fail.
      */
     @Test
-    void the_bpf_code_treats_the_right_reason_codes_as_drops() {
+    void is_drop_agrees_with_the_declared_verdict_of_each_reason_code() {
         String checks = Stream.of(Reason.values())
                 .map(reason -> """
                         void wrong_%1$s(void) __attribute__((error("is_drop() in bpf/hook/step.h must return %2$d for REASON_%1$s")));

@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void released_space_can_be_allocated_again() {
+    void released_space_is_found_even_if_the_previous_search_went_past_it() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 
