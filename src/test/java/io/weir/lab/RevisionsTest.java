@@ -279,7 +279,7 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void weir_check_warns_if_a_config_change_needs_a_restart() throws IOException {
+    void weir_check_uses_the_stored_revision_and_warns_if_a_file_edit_needs_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
         String running = Files.readString(file);
         Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));

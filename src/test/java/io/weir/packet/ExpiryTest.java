@@ -237,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // An RST counts as a target failure only in a connection's first second. This connection is old, so its RST
-            // must not be counted.
+            // Check that the flow's age has not wrapped around. If the flow looked less than a second old, this RST
+            // would count as a target failure.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }

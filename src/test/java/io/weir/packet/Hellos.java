@@ -132,8 +132,8 @@ final class Hellos {
     }
 
     /**
-     * Simulates a time in the middle of the given SYN cookie period. The data path computes the period as jiffies / (HZ
-     * * COOKIE_SECONDS). Tests cannot set jiffies, so this method changes the HZ setting instead.
+     * Simulates a time in the middle of the given SYN cookie period. The data path derives the period from jiffies and
+     * the HZ setting. Tests cannot set jiffies, so this method changes HZ instead.
      */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);

@@ -213,7 +213,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void an_active_connection_is_reset_when_a_peer_deletes_it() {
+    void an_active_connection_is_reset_when_an_operator_deletes_it_on_a_peer() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, TIMEOUT / 2.0);

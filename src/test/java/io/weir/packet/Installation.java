@@ -232,9 +232,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // Repeat each slot until the Maglev table has at least LISTED slots: [A, B] becomes [A, A, ..., B, B,
-                // ...]. Every flow still gets the same target. With a small table, the data path would not use the
-                // "members" map.
+                // Repeat each slot until the Maglev table has at least LISTED slots, or the data path would not use
+                // the "members" map. [A, B] becomes [A, A, ..., B, B, ...], so every flow keeps its target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);

@@ -26,8 +26,8 @@ import java.util.Set;
  *     and can be evicted. With this many TCP flows, a flow also expires early after a client's RST
  * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
- * @param withheld the targets that are marked as closed to new connections, independently of {@code slots}.
- *     A target maps to true if its existing UDP flows may continue
+ * @param withheld the targets that accept no new connections. Omitting a target from {@code slots} does not
+ *     withhold it. A target maps to true if its existing UDP flows may continue
  * @param guards the settings that stop clients from bypassing the listeners
  * @param names the SNI routes
  */

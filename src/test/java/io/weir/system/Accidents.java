@@ -209,8 +209,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Kills, stops or powers off the active node, chosen at random, and starts it again. Powering off also removes the
-     * node's BPF programs and /run/weir.
+     * Kills, stops or powers off the active node, and starts it again. The method is chosen at random. Powering off
+     * also removes the node's BPF programs and /run/weir.
      */
     private void restart(Consumer<Node> start) {
         NodeEvents nodes = new NodeEvents(site, site.history);

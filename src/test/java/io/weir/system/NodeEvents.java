@@ -147,7 +147,7 @@ record NodeEvents(Site site, History history) {
             history.log(second + " takes the VIPs too");
             // Try to provoke asymmetric routing. The second master announced the VIPs last, so all hosts now use it.
             // Expire the ARP entries on one side only (clients or servers), so that this side may return to the first
-            // master.
+            // master. If both sides repeated ARP, they would pick the same master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

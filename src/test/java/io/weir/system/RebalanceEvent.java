@@ -204,7 +204,7 @@ final class RebalanceEvent {
 
     /**
      * Returns the connections to this proxy that have stayed open since {@code time}. Considers only connections that
-     * {@link #unbalance} opened.
+     * this event opened.
      *
      * <p>All returned connections must pass through the VRRP master, so clients that run on a node are left out. With
      * BGP the list is empty, because the test cannot tell which node carries a connection.

@@ -72,8 +72,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Weir never retries on an inactive backup. So a retry is possible only if server 1 is a primary, like server
-        // 0.
+        // Weir never retries on an inactive backup, so a retry needs two primaries. Server 0 is always a primary.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

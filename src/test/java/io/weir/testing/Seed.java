@@ -7,8 +7,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 
 /**
- * Provides the seeds of random tests. Each run uses a new seed and reports it when a test fails; {@code ./weir test --seed N}
- * repeats the run. With {@code CI=true} the seed is fixed, so that a result depends only on the change that is tested.
+ * Provides the seeds of random tests. Each run uses a new seed and reports it when a test fails;
+ * {@code ./weir test --seed N} repeats the run. With {@code CI=true} the seed is fixed, so that a result depends only
+ * on the change that is tested.
  */
 public final class Seed {
 

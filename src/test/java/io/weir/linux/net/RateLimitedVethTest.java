@@ -42,8 +42,8 @@ class RateLimitedVethTest {
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
         // The tbf qdisc can only limit bytes. To limit packets, Weir makes tbf count 60,000 extra bytes for each
-        // packet, so that the real size hardly matters. The expected rate is 1,000 packets/s * (1,500 + 60,000) bytes *
-        // 8 = 492 Mbit/s.
+        // packet, so that the real size hardly matters.
+        // The expected rate is 1,000 packets/s * (1,500 + 60,000) bytes * 8 = 492 Mbit/s.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

@@ -110,7 +110,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_firewall_that_drops_the_replies_of_a_target_is_reported() throws IOException {
+    void a_firewall_that_drops_replies_is_reported_if_the_replies_bypass_the_data_path() throws IOException {
         assertThat(of(WEB, REMOTE, false))
                 .containsExactly(
                         "the firewall (ip filter FORWARD) drops the replies of the target 10.1.0.2:8080, which the data"

@@ -88,7 +88,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void a_vrrp_master_does_not_warn_about_traffic_to_an_off_link_VIP() {
+    void a_node_that_is_both_vrrp_master_and_backup_warns_only_about_traffic_to_an_on_link_VIP() {
         // The off-link VIP may be routed through instance "a", of which this node is the master. So only traffic to the
         // on-link VIP causes a warning.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));

@@ -46,7 +46,7 @@ class ReloadForecastTest {
 
     @Test
     @Tag("kernel") // needs root, to write to /run/weir
-    void reload_errors_are_not_predicted_for_a_file_unrelated_to_the_running_node() throws IOException {
+    void reload_errors_are_predicted_only_for_the_active_config_file_or_its_replacement() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
         Desired started = ConfigFile.parse(text, "");
