@@ -312,8 +312,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * The SYN-ACK starts a new connection, so reuse the old connection's flow record. There are two exceptions: the
-	 * target has finished closing the old connection, or the mode always needs a new record (as full NAT does).
+	 * If the flow is closing, reuse its record for the new connection. There are two exceptions: the target has
+	 * finished closing the old connection, or the mode needs a new record (as full NAT does).
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);

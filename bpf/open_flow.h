@@ -184,8 +184,8 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
  * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
  * Two flows conflict if a client uses one source port for two VIPs and gets the same target. All replies then match the
- * older flow. To save a lookup per SYN during a flood, this function does not check for that conflict. Weir checks
- * later, on a retransmission or when it confirms the new flow.
+ * older flow. To save a lookup per SYN during a flood, the first packet is not checked against confirmed flows. Weir
+ * checks later, on a retransmission or when it confirms the new flow.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {

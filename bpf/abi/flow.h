@@ -143,7 +143,7 @@ struct flow {
 	__u32 created;
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
-		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
+		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number for the client's FIN */
 		/*
 		 * For a SYN-proxied flow (MODE_SPLICED), the offset added to the target's sequence numbers; see
 		 * mode/splice.h.
@@ -266,10 +266,10 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
  * the same memory page. That saves a TLB miss.
  */
 struct flow_bucket {
-	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: the position is free */
+	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: a free position */
 	__u16 lru_clock;	    /* a logical clock that provides the values for lru_stamp */
 	__u8 inserts;		    /* counts insertions, so that a CPU can detect a concurrent insertion */
-	__u8 overflowed;	    /* nonzero if some flows did not fit into this bucket and were stored in the next bucket */
+	__u8 overflowed;	    /* nonzero if some flows did not fit here and were stored in the next bucket */
 	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];

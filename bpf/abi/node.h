@@ -164,7 +164,7 @@ struct settings {
 	 */
 	__u32 port_sets;
 	__u64 ranges;	  /* one bit per block of 1024 ports; set if a listener's port range overlaps the block */
-	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
+	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes */
 	__u64 namespace;  /* the cookie of the daemon's network namespace */
 	/* The first port of the range for source NAT. If the range extends past port 65535, it continues at 1024. */
 	__u32 ports_first;
@@ -275,7 +275,7 @@ struct expiry {
 	__u32 half_open; /* the number of half-open flows that the last complete scan found */
 	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
-	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
+	__u32 jiffies;	 /* when the timer last ran; user space uses it as a clock, because it cannot read jiffies */
 	/*
 	 * The command ORDER_PROBE_ALL makes the timer scan the whole flow table and schedule keepalive probes. This
 	 * field is the number of buckets left in that scan.

@@ -47,7 +47,7 @@ WEIR_ASSERT_SIZE(struct access_key, 32);
 struct proxy_options {
 	__u32 established_timeout_sec; /* the TCP and UDP idle timeouts; 0: use the global timeout */
 	__u32 udp_timeout_sec;
-	__u32 persistence_group;       /* a hash of the persistence group's name, so that the value is the same on all nodes */
+	__u32 persistence_group;       /* a hash of the persistence group's name, so it is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
 	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
 	__u32 resets_idle;	       /* nonzero if idle connections get an RST (:on-idle :reset) */

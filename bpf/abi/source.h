@@ -71,9 +71,8 @@ struct port_choice {
 	struct port_offer cheapest;
 	/* The port of the half-open flow that has been idle the longest. */
 	struct port_offer oldest;
-	__u32 half_open;	  /* The sequence number of the new flow's SYN. */
-	/* The sequence number of the new flow's SYN. */
-	__u32 sequence;
+	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
+	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
 	 * The targets whose NAT source ports are exhausted by a SYN flood, as seen by this CPU. Each entry encodes a
 	 * target and a time; see flood_mark(). This is the only field of the struct that is kept between packets.

@@ -19,7 +19,7 @@
 /* Special values of hop.interface. */
 #define HOP_UNRESOLVED 0u     /* not looked up yet, or the lookup failed */
 #define HOP_LINK 0xfffffffeu  /* the target is link-local, and is reached through the interface in target.interface */
-#define HOP_STACK 0xffffffffu /* the kernel's stack must take the packet: the target is local, or the route has a tunnel */
+#define HOP_STACK 0xffffffffu /* the kernel must take the packet: the target is local, or the route has a tunnel */
 
 /* A cached result of bpf_fib_lookup(). The lookup costs more than all other processing of a packet together. */
 struct hop {
@@ -45,7 +45,7 @@ struct target {
 	__u8 family;
 	__u8 source;	    /* the local address used to reach the target (an index in the map "sources"); 0: unknown */
 	__u32 interface;    /* the interface of a link-local IPv6 target (its zone ID); 0 for other targets */
-	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
+	__u32 network_bits; /* the prefix length of the target's network, if it is directly connected; else 0 */
 	__u32 pad;
 };
 WEIR_ASSERT_SIZE(struct target, 32);
@@ -130,7 +130,7 @@ struct connection_counts {
 	__u64 opened; /* the total number of flows that were ever established */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
-	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
+	__s64 ports;  /* the number of source ports that established flows hold; new flows cannot use them */
 	/*
 	 * Fallback counters for a target that more than two proxies share. The faster counters in struct
 	 * target_counters have room for only two proxies, so any further proxy counts here.

@@ -177,8 +177,8 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
  * Other CPUs read without the lock, so the order of the writes matters:
  * 1. Write all of the record except its first 8 bytes.
  * 2. Write the first 8 bytes, which makes the record visible.
- * 3. Increment bucket->inserts. Another CPU may have chosen the same free position before step 2. The changed
- *    counter tells that CPU not to overwrite the record.
+ * 3. Increment bucket->inserts. If this came earlier, another CPU could see the new count while the position still
+ *    looks free, and overwrite the record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -219,6 +219,7 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 
 /*
  * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. Call this if flow_find_quickly() has failed.
+ * "client" and "end" are the two fields of struct short_key.
  *
  * For speed, it checks only the first two records whose tag (a 16-bit hash) matches. So it can miss the flow, or return
  * an old flow of the same client. The caller must check the flow's state, and fall back to flow_find().

@@ -69,10 +69,8 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a :per-datagram listener. Set the entry's target first, because the target is part of the
- * hash key of these flows.
- *
- * The call changes the hash stored in the entry. Afterwards, the entry cannot be used to look up ordinary flows.
+ * Like record_read(), but for a :per-datagram listener. Set the entry's target first, because these flows hash it too.
+ * The call overwrites the entry's hash, so do not reuse the entry to look up ordinary flows.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -287,10 +285,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * Returns the hash bucket for a new flow. Returns NULL if the table may already have a flow from this client address
- * and port.
- *
- * Sets *inserts to the bucket's insertion counter, which lets the caller detect a race with another CPU.
+ * Returns the hash bucket for a new flow, or NULL if the table may already have a flow from this client address and
+ * port. Sets *inserts to the bucket's insertion counter, which lets the caller detect a race with another CPU.
  */
 static __always_inline struct flow_bucket *bucket_for_new_client(const struct flow_entry *entry, __u32 *inserts)
 {

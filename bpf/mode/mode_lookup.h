@@ -62,8 +62,8 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 }
 
 /*
- * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). Call this only if the packet
- * has no established flow.
+ * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). Do not call this for packets of
+ * a connection whose handshake is complete.
  */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {

@@ -44,7 +44,7 @@
 
 /*
  * The probe timeout is one second divided by this value. After a takeover, a node probes the target to check that the
- * connection still exists. The timeout is short because the answer may be routed to another node.
+ * connection still exists. The timeout is needed because the answer may be routed to another node.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 

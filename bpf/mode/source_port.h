@@ -6,7 +6,7 @@
  * If the target closes a connection first, it keeps the source port in TIME-WAIT. Weir must reuse such ports,
  * or each target would be limited to a few hundred connections per second.
  *
- * A target in TIME-WAIT accepts a new SYN under two conditions (RFC 6191). Another client's SYN would meet
+ * A target in TIME-WAIT accepts a new SYN only if two conditions hold (RFC 6191). Another client's SYN would meet
  * them only by chance, so Weir helps:
  *
  * 1. The sequence number must be higher than the old connection's last one. flow/port_index.h stores the high
@@ -274,7 +274,7 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 
 /*
  * Encodes the flow's target and the current jiffy. port_choose() stores this value when the target is under a SYN
- * flood. For the rest of that jiffy, it skips the port search for unverified clients and returns NEEDS_PROOF.
+ * flood. For the rest of that jiffy, the target's unverified clients get NEEDS_PROOF without a port search.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -369,7 +369,7 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 
 /*
  * Reserves the NAT source port of a flow that was copied from a peer, or from the old table during an upgrade. Returns
- * false if the port is taken, or if no slot of the port index is available.
+ * false if another flow holds the port and cannot be evicted, or if no slot of the port index is available.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

@@ -83,7 +83,7 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  *    Problem: Weir can probe only the client.
  *    The large margin is safe, because a wrongly closed flow still forwards packets.
  * 2. Flows with a random NAT source port or sequence offset.
- *    Problem: in full NAT with BGP, the answer to a probe goes to the peer.
+ *    Problem: in full NAT with BGP, the target's answer to a probe goes to the peer.
  *    The large margin is safe, because two connections rarely get the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,

@@ -193,7 +193,7 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 
 /*
  * Takes over a dead peer's flow by turning its replica into a local flow. The replica must belong to the peer
- * order->owner; 0 matches any peer.
+ * order->owner; 0 matches any peer's replica of the same connection.
  *
  * If the replica conflicts with an existing local flow, the local flow stays and the replica is removed.
  */

@@ -8,8 +8,8 @@
  * BPF cannot store packets, so a waiting packet loops through a rate-limited veth pair. The Java class
  * PacketDelayLoop creates that pair.
  *
- * The packet carries its arrival time and original interface in skb->cb. When the wait ends or times out, the
- * packet is re-injected at that interface.
+ * The packet carries its arrival time and original interface in skb->cb. When the wait ends, the packet is
+ * re-injected at that interface. After a timeout, a fragment is still re-injected, but a TCP segment is dropped.
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
